@@ -47,10 +47,13 @@ fn serve(settings: Settings) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()?;
-    runtime.block_on(async {
+    let served = runtime.block_on(async {
         let stop = stop_signal()?;
         headwater_broker::run(settings, stop).await
-    })
+    });
+    // A start that was interrupted still has threads that wait for the quorum, with the runtime's timers.
+    std::mem::forget(runtime);
+    served
 }
 
 /// Done at the first SIGTERM or SIGINT; the second ends the process at once.

@@ -38,6 +38,15 @@ pub(crate) struct Member {
     pub(crate) disk_empty: bool,
     /// Followed by those who wait for a station.
     pub(crate) standing: watch::Receiver<Standing>,
-    /// Takes the cluster to form; the first one counts. Nobody listens once it is formed.
-    pub(crate) form: mpsc::Sender<ClusterId>,
+    /// Takes the cluster to form or join; the first one counts. Nobody listens once the broker belongs to one.
+    pub(crate) admissions: mpsc::Sender<Admission>,
+}
+
+/// How an unformed broker comes to belong to a cluster.
+#[derive(Clone, Debug)]
+pub(crate) enum Admission {
+    /// It forms this cluster.
+    Form(ClusterId),
+    /// It joins the brokers at these internal addresses.
+    Join(Vec<String>),
 }

@@ -119,3 +119,6 @@ pub const POISON_REASON_BYTES_MAX: usize = 1_024;
 pub const NEAREST_NAMES_MAX: usize = 3;
 /// Names that are compared to find those: an unknown name must stay cheap to refuse.
 pub const NEAREST_NAMES_COMPARED_MAX: usize = 1_000;
+/// How long a disruption token keeps other brokers from stopping. It covers the time from an eviction until the broker is
+/// fenced, which is some seconds.
+pub const DISRUPTION_TOKEN_MS: i64 = 120_000;

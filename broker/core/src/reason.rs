@@ -220,6 +220,8 @@ reasons! {
         "the data directory belongs to no cluster", "";
     ClusterAlreadyFormed "CLUSTER_ALREADY_FORMED" Precondition No,
         "the data directory belongs to a cluster already", "";
+    DisruptionUnsafe "DISRUPTION_UNSAFE" Precondition After("once all replicas are in sync"),
+        "the broker may not stop now, because another broker is down or a partition needs its replica", "";
     BrokerNotFound "BROKER_NOT_FOUND" NotFound No,
         "no broker has that id", "";
     BrokerRetired "BROKER_RETIRED" Precondition No,

@@ -1,5 +1,6 @@
 //! What the people who run the cluster do with its brokers.
 
+use headwater_core::metadata::Command;
 use headwater_core::placement::{Operation, Plan};
 
 use super::Broker;
@@ -22,5 +23,24 @@ impl Broker {
             }
         }
         Ok(planned.plan)
+    }
+
+    /// Proposes a command about a broker. Raises the feature level first if the command needs that.
+    pub(crate) async fn command(
+        &self,
+        principal: &Principal,
+        command: Command,
+    ) -> Result<(), BrokerError> {
+        self.authorize(principal, Action::Administer, Resource::Cluster)?;
+        let level = command.feature_level();
+        if level > self.image().feature_level() {
+            self.metadata
+                .propose(Command::RaiseFeatureLevel { level })
+                .await?;
+        }
+        // A refused command would take a place in the quorum's log all the same, and the operator asks again and again.
+        (*self.image()).clone().apply(&command)?;
+        self.metadata.propose(command).await?;
+        Ok(())
     }
 }

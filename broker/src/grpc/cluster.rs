@@ -205,7 +205,7 @@ impl ClusterService for Service {
 }
 
 impl Service {
-    fn authorize_cluster<T>(&self, request: &Request<T>) -> Result<(), BrokerError> {
+    pub(super) fn authorize_cluster<T>(&self, request: &Request<T>) -> Result<(), BrokerError> {
         let principal = self.principal(request);
         self.broker
             .authorize(&principal, Action::Describe, Resource::Cluster)

@@ -1,14 +1,15 @@
-//! The internal listener: who holds the cluster's secret may ask who this broker is, form a
+//! The internal listener: who holds the cluster's secret may ask who this broker is, form or join a
 //! cluster, and, once it serves, do what the public services do.
 
 use std::future::Future;
 use std::sync::{Arc, OnceLock};
 
-use headwater_core::ids::{BrokerId, ClusterId};
+use headwater_core::ids::ClusterId;
 use headwater_core::metadata::FEATURE_LEVEL;
 use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::broker_service_server::{BrokerService, BrokerServiceServer};
+use headwater_proto::internal::v1::member_service_server::MemberServiceServer;
 use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
@@ -38,7 +39,7 @@ use crate::net::{Incoming, Places};
 use crate::peers::Peers;
 use crate::replication::Leaders;
 use crate::secret::Secret;
-use crate::standing::{Member, Standing, Station};
+use crate::standing::{Admission, Member, Standing, Station};
 
 /// What others are answered with, as soon as it is there.
 pub(crate) struct Answering {
@@ -137,6 +138,7 @@ fn services_of(broker: Arc<Broker>, unserved: watch::Receiver<bool>) -> Routes {
     };
     Routes::new(TopicServiceServer::new(service.clone()))
         .add_service(reads)
+        .add_service(MemberServiceServer::new(service.clone()))
         .add_service(Uncopied(forwarded))
         .add_service(Uncopied(Arc::new(leaders)))
         .add_service(ClusterServiceServer::new(service))
@@ -208,21 +210,30 @@ impl BrokerService for Internal {
         request: Request<v1::FormClusterRequest>,
     ) -> Result<Response<v1::FormClusterResponse>, Status> {
         let request = request.into_inner();
-        let uuid = |field: &str, text: &str| {
-            Uuid::parse_str(text).map_err(|_| {
-                let message = format!("{field}: `{text}` is not a UUID");
-                refused(Reason::InvalidField, message)
-            })
-        };
-        let cluster = ClusterId(uuid("cluster_id", &request.cluster_id)?);
-        let storage = uuid("storage_id", &request.storage_id)?;
-        let own = self.member.storage;
-        if storage != own.0 {
-            let message = format!("storage_id: this data directory is {own}, not {storage}");
-            return Err(refused(Reason::WrongStorage, message));
-        }
-        let broker_id = self.form(cluster).await?.0 as i32;
+        self.admit(&request.cluster_id, &request.storage_id, Admission::Form)
+            .await?;
+        let mut standing = self.member.standing.clone();
+        let registered = standing.wait_for(|now| now.broker.is_some());
+        let registered = registered.await.map_err(|_| not_serving())?.broker;
+        let broker_id = registered.ok_or_else(not_serving)?.0 as i32;
         Ok(Response::new(v1::FormClusterResponse { broker_id }))
+    }
+
+    async fn join_cluster(
+        &self,
+        request: Request<v1::JoinClusterRequest>,
+    ) -> Result<Response<v1::JoinClusterResponse>, Status> {
+        let request = request.into_inner();
+        if request.members.is_empty() {
+            return Err(refused(
+                Reason::InvalidField,
+                "members: give at least one address",
+            ));
+        }
+        let join = |_| Admission::Join(request.members);
+        self.admit(&request.cluster_id, &request.storage_id, join)
+            .await?;
+        Ok(Response::new(v1::JoinClusterResponse {}))
     }
 
     async fn check_configuration(
@@ -238,17 +249,35 @@ impl BrokerService for Internal {
 }
 
 impl Internal {
-    /// Asks startup to form the cluster, and waits until this broker has an id in it.
-    async fn form(&self, cluster: ClusterId) -> Result<BrokerId, Status> {
+    /// Tells startup how to become part of a cluster, and waits until the data directory belongs to it.
+    async fn admit(
+        &self,
+        cluster_id: &str,
+        storage_id: &str,
+        admission: impl FnOnce(ClusterId) -> Admission,
+    ) -> Result<(), Status> {
+        let uuid = |field: &str, text: &str| {
+            Uuid::parse_str(text).map_err(|_| {
+                let message = format!("{field}: `{text}` is not a UUID");
+                refused(Reason::InvalidField, message)
+            })
+        };
+        let cluster = ClusterId(uuid("cluster_id", cluster_id)?);
+        let (storage, own) = (uuid("storage_id", storage_id)?, self.member.storage);
+        if storage != own.0 {
+            let message = format!("storage_id: this data directory is {own}, not {storage}");
+            return Err(refused(Reason::WrongStorage, message));
+        }
         let mut standing = self.member.standing.clone();
-        if standing.borrow().cluster.is_none() {
-            if !self.member.disk_empty {
-                let message = "the data directory belongs to no cluster and is not empty; look \
-                               what is in it, and start with an empty one";
-                return Err(refused(Reason::DiskNotEmpty, message));
-            }
-            // Whoever comes second waits for what the first has formed.
-            let _ = self.member.form.try_send(cluster);
+        let before = standing.borrow().cluster;
+        if before.is_none() && !self.member.disk_empty {
+            let message = "the data directory belongs to no cluster and is not empty; look \
+                           what is in it, and start with an empty one";
+            return Err(refused(Reason::DiskNotEmpty, message));
+        }
+        if before.is_none_or(|before| before == cluster) {
+            // Whoever comes second waits for the outcome of the first.
+            let _ = self.member.admissions.try_send(admission(cluster));
         }
         let known = standing.wait_for(|now| now.cluster.is_some());
         let known = known.await.map_err(|_| not_serving())?.cluster;
@@ -256,9 +285,7 @@ impl Internal {
             let message = format!("cluster_id: this broker belongs to cluster {other}");
             return Err(refused(Reason::WrongCluster, message));
         }
-        let registered = standing.wait_for(|now| now.broker.is_some());
-        let registered = registered.await.map_err(|_| not_serving())?.broker;
-        registered.ok_or_else(not_serving)
+        Ok(())
     }
 }
 

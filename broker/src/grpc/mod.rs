@@ -12,6 +12,7 @@ mod fetched;
 mod group;
 pub(crate) mod internal;
 mod limit;
+mod members;
 mod offsets;
 mod operate;
 mod producer;

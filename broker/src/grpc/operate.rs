@@ -102,7 +102,7 @@ impl Service {
 }
 
 /// The broker that a request names.
-fn named(field: &str, id: i32) -> Result<BrokerId, BrokerError> {
+pub(super) fn named(field: &str, id: i32) -> Result<BrokerId, BrokerError> {
     match u32::try_from(id) {
         Ok(id) if id > 0 => Ok(BrokerId(id)),
         _ => Err(BrokerError::invalid(

@@ -81,7 +81,9 @@ impl QuorumService for Quorum {
             let Some(message) = message else { break };
             let from = BrokerId(message.broker_id as u32);
             self.peers.learn(from, &message.address);
-            if let Ok(metadata) = self.metadata() {
+            if let Ok(metadata) = self.metadata()
+                && [0, metadata.own().0 as i32].contains(&message.recipient_id)
+            {
                 let delivered = metadata.deliver(from, message.message);
                 delivered.map_err(unreadable)?;
             }

@@ -85,6 +85,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::BrokerNotFound
         | Reason::BrokerRetired
         | Reason::LastCopy
+        | Reason::DisruptionUnsafe
         | Reason::BrokerEpochStale
         | Reason::BrokerTooOld
         | Reason::FeatureLevelTooLow

@@ -77,7 +77,14 @@ impl Changes {
         changes.unseen = changes.unseen(&between);
         let brokers = |image: &Image| -> Vec<_> {
             let registered = image.brokers();
-            let facts = |broker: &Broker| (broker.id, broker.epoch, broker.addresses.clone());
+            let facts = |broker: &Broker| {
+                (
+                    broker.peer(),
+                    broker.fenced,
+                    broker.duty,
+                    broker.addresses.clone(),
+                )
+            };
             registered.map(facts).collect()
         };
         changes.topology |= brokers(before) != brokers(after);

@@ -218,6 +218,11 @@ impl MetadataHandle {
         self.quorum.borrow().clone()
     }
 
+    /// The id of this broker.
+    pub(crate) fn own(&self) -> BrokerId {
+        self.own
+    }
+
     /// Takes what another broker of the quorum says.
     pub(crate) fn deliver(&self, from: BrokerId, message: Bytes) -> Result<(), WireError> {
         let message = Message::decode(message)?;

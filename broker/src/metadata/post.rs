@@ -87,6 +87,7 @@ impl Post {
                             broker_id: self.own.0 as i32,
                             address: self.address.clone(),
                             message: message.encode().into(),
+                            recipient_id: to.0 as i32,
                         };
                         if sender.send(request).await.is_err() {
                             return;

@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use anyhow::Context as _;
 use headwater_core::ids::{IncarnationId, StorageId, TopicId};
-use headwater_core::metadata::{Command, Identity, TIER_LEVEL};
+use headwater_core::metadata::{Command, Format, Identity, MetadataError, TIER_LEVEL};
 use headwater_log::{
     Disk, DiskGuard, FileCache, Journal, JournalLimits, JournalReport, LogEnv, MarkStore, OsDisk,
     TopicFate, Trash, is_full, quarantined,
@@ -68,6 +68,28 @@ pub(super) struct Directory {
     pub(super) identity: Identity,
     /// It holds nothing but its own UUID.
     pub(super) empty: bool,
+}
+
+impl Directory {
+    /// Changes the identity, on a thread that may wait for the disk.
+    pub(super) async fn change(
+        mut self,
+        change: impl FnOnce(&mut Identity) -> Result<(), MetadataError> + Send + 'static,
+    ) -> anyhow::Result<Directory> {
+        let changed =
+            tokio::task::spawn_blocking(move || change(&mut self.identity).map(|()| self));
+        Ok(changed.await.context("writing the identity")??)
+    }
+
+    /// Whether a process ended after a cluster took it in, and before it stored its id. A broker that forms a cluster makes
+    /// its own metadata before its first incarnation.
+    pub(super) fn has_unfinished_join(&self) -> bool {
+        let identity = &self.identity;
+        identity.cluster().is_some()
+            && identity.broker().is_none()
+            && !identity.incarnations().is_empty()
+            && Format::of_disk(&*self.disk).is_none_or(|format| format == Format::Quorum)
+    }
 }
 
 /// Locks the data directory and reads who it is; an empty one becomes somebody.

@@ -130,6 +130,9 @@ pub(super) fn open(
         Some(_) => Quorum::open(disk.clone(), own),
         None => Quorum::join(disk.clone(), own),
     }?;
+    if belonging.joined.is_some() {
+        identity.joined(own)?;
+    }
     if let Some(broker) = quorum.image().retired(identity.storage()) {
         return Err(Retired(Refused::BrokerRetired { broker }.to_string()).into());
     }

@@ -15,38 +15,38 @@ use tonic_types::StatusExt as _;
 use uuid::Uuid;
 
 use super::data::Directory;
-use super::form::{self, Retired};
+use super::form::{self, Belonging, Retired};
 use crate::clock::wall_ms;
 use crate::config::Settings;
 use crate::limits::{JOIN_RETRY, JOIN_TIMEOUT};
 use crate::metadata::MetadataHandle;
 use crate::peers::{INTERNAL_LISTENER, Listeners, Peers};
 
-/// Registers with the cluster, by whichever of the brokers that `join` names answers first. Waits for one.
+/// Registers with the cluster, by whichever of its members answers first. Waits for one.
 pub(super) async fn join(
     settings: &Arc<Settings>,
     listeners: &Listeners,
     peers: &Peers,
-    mut directory: Directory,
-) -> anyhow::Result<(Directory, ClusterId, BrokerId)> {
+    members: &[String],
+    directory: Directory,
+) -> anyhow::Result<(Directory, Belonging)> {
     let incarnation = IncarnationId(Uuid::new_v4());
-    directory = blocking(directory, move |directory| {
-        directory.identity.begin_incarnation(incarnation, wall_ms())
-    })
-    .await?;
+    let directory = directory
+        .change(move |identity| identity.begin_incarnation(incarnation, wall_ms()))
+        .await?;
     let registration = form::registration(settings, &directory.identity, listeners);
     let command = EncodedCommand::of(&registration.into(), &Image::default())?;
     let response = loop {
-        if let Some(response) = ask(&settings.join, peers, &command).await? {
+        if let Some(response) = ask(members, peers, &command).await? {
             break response;
         }
         tokio::time::sleep(JOIN_RETRY).await;
     };
     let cluster = Uuid::parse_str(&response.cluster_id).context("the cluster has no UUID")?;
     let (cluster, broker) = (ClusterId(cluster), BrokerId(response.broker_id as u32));
-    directory = blocking(directory, move |directory| directory.identity.form(cluster)).await?;
     tracing::info!(%cluster, %broker, "this broker is a member of the cluster");
-    Ok((directory, cluster, broker))
+    let joined = Some(broker);
+    Ok((directory, Belonging { cluster, joined }))
 }
 
 /// Sees to it that a member finds the others, and they it, until it has heard the quorum's leader: while the cluster was down
@@ -138,15 +138,4 @@ fn may_answer_later(status: &Status) -> bool {
         status.code(),
         Code::Unavailable | Code::Unknown | Code::DeadlineExceeded
     )
-}
-
-async fn blocking<E: std::error::Error + Send + Sync + 'static>(
-    mut directory: Directory,
-    change: impl FnOnce(&mut Directory) -> Result<(), E> + Send + 'static,
-) -> anyhow::Result<Directory> {
-    let changed = tokio::task::spawn_blocking(move || {
-        change(&mut directory)?;
-        anyhow::Ok(directory)
-    });
-    changed.await.context("writing the identity")?
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use headwater_core::ids::{BrokerId, ClusterId};
+use headwater_core::ids::ClusterId;
 use parking_lot::Mutex;
 use prometheus_client::registry::Registry as MetricsRegistry;
 use tokio::net::{TcpListener, TcpSocket};
@@ -33,7 +33,7 @@ use crate::metrics::Metrics;
 use crate::net::{Incoming, Places};
 use crate::peers::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners, Peers};
 use crate::secret::Secret;
-use crate::standing::{Member, Standing, Station};
+use crate::standing::{Admission, Member, Standing, Station};
 use crate::tier::store::StoreMetrics;
 use crate::tier::{BrokerTier, Driver, DriverParts};
 
@@ -135,12 +135,12 @@ impl Listening {
             cluster: directory.identity.cluster(),
             broker: directory.identity.broker(),
         });
-        let (form, to_form) = mpsc::channel(1);
+        let (admissions, to_admit) = mpsc::channel(1);
         let member = Member {
             storage: directory.identity.storage(),
             disk_empty: directory.empty,
             standing: base.process.standing.subscribe(),
-            form,
+            admissions,
         };
         let (serving, served) = watch::channel(None);
         let (metadata, known) = watch::channel(None);
@@ -162,7 +162,7 @@ impl Listening {
         Ok(Identified {
             base,
             directory,
-            to_form,
+            to_admit,
             serving,
             metadata,
         })
@@ -173,74 +173,97 @@ impl Listening {
 pub(super) struct Identified {
     base: Base,
     directory: Directory,
-    /// Which cluster to form, if somebody says so.
-    to_form: mpsc::Receiver<ClusterId>,
+    /// Which cluster to form or join, if somebody says so.
+    to_admit: mpsc::Receiver<Admission>,
     serving: watch::Sender<Option<Arc<Broker>>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
 impl Identified {
     /// Makes the directory a cluster's, if it is nobody's.
-    pub(super) async fn form(self) -> anyhow::Result<Formed> {
+    pub(super) async fn form(mut self) -> anyhow::Result<Formed> {
+        let admission = self.admission().await?;
         let Identified {
             base,
-            mut directory,
-            mut to_form,
+            directory,
             serving,
             metadata,
+            ..
         } = self;
-        let settings = &base.settings;
-        if !settings.join.is_empty() && directory.identity.broker().is_none() {
-            let peers = base.peers.clone();
-            let peers = peers.context("to join a cluster, set internal.secret_file")?;
-            base.process.waits("waits for a broker that join names");
-            let (cluster, joined);
-            (directory, cluster, joined) =
-                join::join(settings, &base.listeners, &peers, directory).await?;
-            return Ok(Formed::new(
-                base,
+        let standing = &base.process.standing;
+        standing.send_modify(|standing| standing.station = Station::Opening);
+        let (directory, belonging) = match admission {
+            Admission::Form(cluster) => (
                 directory,
-                cluster,
-                Some(joined),
-                serving,
-                metadata,
-            ));
-        }
-        let cluster = match directory.identity.cluster() {
-            Some(cluster) => cluster,
-            None => {
-                let cluster = if settings.form {
-                    ClusterId(Uuid::new_v4())
-                } else if base.process.addresses.internal.is_some() {
-                    tracing::info!(
-                        "the data directory belongs to no cluster; waiting for FormCluster"
-                    );
-                    let unformed = |standing: &mut Standing| standing.station = Station::Unformed;
-                    base.process.standing.send_modify(unformed);
-                    base.process
-                        .waits("waits to be formed: FormCluster on the internal listener");
-                    let told = to_form.recv().await;
-                    told.context("nobody can form the cluster")?
-                } else {
-                    bail!(
-                        "the data directory {} belongs to no cluster; start with --form to make a new \
-                         cluster of this one broker, set join to become a member of one, or set \
-                         internal.secret_file to wait for FormCluster",
-                        settings.data_dir.display()
-                    );
-                };
-                directory = tokio::task::spawn_blocking(move || -> anyhow::Result<Directory> {
-                    directory.identity.form(cluster)?;
-                    Ok(directory)
-                })
-                .await
-                .context("forming the cluster")??;
-                cluster
+                Belonging {
+                    cluster,
+                    joined: None,
+                },
+            ),
+            Admission::Join(members) => {
+                let peers = base.peers.clone();
+                let peers = peers.context("to join a cluster, set internal.secret_file")?;
+                base.process.waits("waits for a broker that join names");
+                join::join(&base.settings, &base.listeners, &peers, &members, directory).await?
             }
         };
-        Ok(Formed::new(
-            base, directory, cluster, None, serving, metadata,
-        ))
+        let cluster = belonging.cluster;
+        let directory = directory
+            .change(move |identity| identity.form(cluster))
+            .await?;
+        standing.send_modify(|standing| standing.cluster = Some(cluster));
+        base.process.waits("opening the log");
+        Ok(Formed {
+            base,
+            directory,
+            belonging,
+            serving,
+            metadata,
+        })
+    }
+
+    /// What the disk or the settings say, or else the operator.
+    async fn admission(&mut self) -> anyhow::Result<Admission> {
+        let Base {
+            settings, process, ..
+        } = &self.base;
+        let identity = &self.directory.identity;
+        if !settings.join.is_empty() && identity.broker().is_none() {
+            return Ok(Admission::Join(settings.join.clone()));
+        }
+        // To form would make a second cluster with the same UUID.
+        let must_join = self.directory.has_unfinished_join();
+        match identity.cluster() {
+            Some(cluster) if !must_join => return Ok(Admission::Form(cluster)),
+            None if settings.form => return Ok(Admission::Form(ClusterId(Uuid::new_v4()))),
+            _ => {}
+        }
+        if process.addresses.internal.is_none() {
+            bail!(
+                "the data directory {} belongs to no cluster; start with --form to make a new \
+                 cluster of this one broker, set join to become a member of one, or set \
+                 internal.secret_file to wait for FormCluster",
+                settings.data_dir.display()
+            );
+        }
+        tracing::info!(
+            "the data directory belongs to no cluster; waiting for FormCluster or JoinCluster"
+        );
+        process
+            .standing
+            .send_modify(|standing| standing.station = Station::Unformed);
+        process.waits("waits to be formed: FormCluster on the internal listener");
+        loop {
+            match self
+                .to_admit
+                .recv()
+                .await
+                .context("nobody can form the cluster")?
+            {
+                Admission::Form(_) if must_join => {}
+                admission => return Ok(admission),
+            }
+        }
     }
 }
 
@@ -254,28 +277,6 @@ pub(super) struct Formed {
 }
 
 impl Formed {
-    fn new(
-        base: Base,
-        directory: Directory,
-        cluster: ClusterId,
-        joined: Option<BrokerId>,
-        serving: watch::Sender<Option<Arc<Broker>>>,
-        metadata: watch::Sender<Option<MetadataHandle>>,
-    ) -> Formed {
-        base.process.standing.send_modify(|standing| {
-            standing.station = Station::Opening;
-            standing.cluster = Some(cluster);
-        });
-        base.process.waits("opening the log");
-        Formed {
-            base,
-            directory,
-            belonging: Belonging { cluster, joined },
-            serving,
-            metadata,
-        }
-    }
-
     /// Opens the tier and every log.
     pub(super) async fn open(self) -> anyhow::Result<Opened> {
         let Formed {

@@ -1,13 +1,18 @@
 //! The internal listener: waiting to be formed, the secret, and what the operator may.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_broker::Running;
 use headwater_broker::config::Settings;
+use headwater_core::ids::{ClusterId, IncarnationId, StorageId};
+use headwater_core::metadata::Identity;
+use headwater_log::OsDisk;
 use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
 use headwater_proto::internal::v1::{
-    BrokerState, CheckConfigurationRequest, FormClusterRequest, GetBrokerRequest, GetBrokerResponse,
+    BrokerState, CheckConfigurationRequest, FormClusterRequest, GetBrokerRequest,
+    GetBrokerResponse, JoinClusterRequest,
 };
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
@@ -18,6 +23,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 use tonic_types::StatusExt as _;
+use uuid::Uuid;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 const CLUSTER: &str = "11111111-2222-4333-8444-555555555555";
@@ -41,6 +47,7 @@ fn settings(dir: &Path, port: u16) -> Settings {
         ("listen.http", "127.0.0.1:0"),
         ("listen.internal", &format!("127.0.0.1:{port}")),
         ("internal.secret_file", secret.to_str().unwrap()),
+        ("node_name", &format!("node-{port}")),
         ("shutdown_grace", "1s"),
         ("disk_guard.reserve_bytes", "1MiB"),
         ("memory.limit_bytes", "512MiB"),
@@ -278,4 +285,42 @@ async fn a_directory_that_another_broker_holds_is_waited_for() {
         .stop()
         .await
         .unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_broker_joins_by_a_call_and_never_forms_after_a_crash_in_the_middle_of_that() {
+    let first = start();
+    first
+        .form(CLUSTER, &first.describe().await.storage_id)
+        .await
+        .unwrap();
+
+    let crashed = tempfile::tempdir().unwrap();
+    let disk = Arc::new(OsDisk::open(&crashed.path().join("data")).unwrap());
+    let mut identity = Identity::open(disk, StorageId(Uuid::new_v4()), "").unwrap();
+    identity
+        .begin_incarnation(IncarnationId(Uuid::new_v4()), 0)
+        .unwrap();
+    identity.form(ClusterId(CLUSTER.parse().unwrap())).unwrap();
+    drop(identity);
+
+    let mut joined = Vec::new();
+    for (id, newcomer) in [(2, start()), (3, start_on(crashed))] {
+        let request = JoinClusterRequest {
+            cluster_id: CLUSTER.to_owned(),
+            storage_id: newcomer.describe().await.storage_id,
+            members: vec![format!("127.0.0.1:{}", first.port)],
+        };
+        for _ in 0..2 {
+            newcomer
+                .operator()
+                .await
+                .join_cluster(request.clone())
+                .await
+                .unwrap();
+        }
+        let running = newcomer.broker.await.unwrap().unwrap();
+        assert_eq!(running.facade().identity.broker_id.0, id);
+        joined.push((running, newcomer.dir));
+    }
 }

@@ -48,6 +48,22 @@ pub struct FormClusterResponse {
     #[prost(int32, tag = "1")]
     pub broker_id: i32,
 }
+/// Joins a cluster.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JoinClusterRequest {
+    /// UUID of the cluster.
+    #[prost(string, tag = "1")]
+    pub cluster_id: ::prost::alloc::string::String,
+    /// UUID of this broker's data directory, as `GetBroker` told it.
+    #[prost(string, tag = "2")]
+    pub storage_id: ::prost::alloc::string::String,
+    /// Internal listeners of members, `host:port`.
+    #[prost(string, repeated, tag = "3")]
+    pub members: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// The broker has registered, and opens its log.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JoinClusterResponse {}
 /// Asks whether a configuration would do.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CheckConfigurationRequest {
@@ -114,7 +130,7 @@ pub mod broker_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// What the operator, and later other brokers, ask of a broker. Served on the internal listener
+    /// What the operator and other brokers ask of a broker. Served on the internal listener
     /// only, to holders of the cluster's secret, from the moment the process has its data directory:
     /// also before the broker belongs to a cluster.
     #[derive(Debug, Clone)]
@@ -253,6 +269,34 @@ pub mod broker_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Makes this broker a member of a cluster that exists. Idempotent, and refused as `FormCluster` is. The broker goes on
+        /// trying when the caller gives up.
+        pub async fn join_cluster(
+            &mut self,
+            request: impl tonic::IntoRequest<super::JoinClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::JoinClusterResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.BrokerService/JoinCluster",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.internal.v1.BrokerService", "JoinCluster"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// Whether a broker of this version would start with a configuration file. Changes nothing.
         pub async fn check_configuration(
             &mut self,
@@ -316,6 +360,15 @@ pub mod broker_service_server {
             tonic::Response<super::FormClusterResponse>,
             tonic::Status,
         >;
+        /// Makes this broker a member of a cluster that exists. Idempotent, and refused as `FormCluster` is. The broker goes on
+        /// trying when the caller gives up.
+        async fn join_cluster(
+            &self,
+            request: tonic::Request<super::JoinClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::JoinClusterResponse>,
+            tonic::Status,
+        >;
         /// Whether a broker of this version would start with a configuration file. Changes nothing.
         async fn check_configuration(
             &self,
@@ -325,7 +378,7 @@ pub mod broker_service_server {
             tonic::Status,
         >;
     }
-    /// What the operator, and later other brokers, ask of a broker. Served on the internal listener
+    /// What the operator and other brokers ask of a broker. Served on the internal listener
     /// only, to holders of the cluster's secret, from the moment the process has its data directory:
     /// also before the broker belongs to a cluster.
     #[derive(Debug)]
@@ -479,6 +532,51 @@ pub mod broker_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = FormClusterSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.internal.v1.BrokerService/JoinCluster" => {
+                    #[allow(non_camel_case_types)]
+                    struct JoinClusterSvc<T: BrokerService>(pub Arc<T>);
+                    impl<
+                        T: BrokerService,
+                    > tonic::server::UnaryService<super::JoinClusterRequest>
+                    for JoinClusterSvc<T> {
+                        type Response = super::JoinClusterResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::JoinClusterRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as BrokerService>::join_cluster(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = JoinClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -1043,6 +1141,522 @@ pub mod forward_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// Asks for the brokers.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetMembersRequest {}
+/// The brokers. All counts include the cluster's own topics.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetMembersResponse {
+    /// By id.
+    #[prost(message, repeated, tag = "1")]
+    pub members: ::prost::alloc::vec::Vec<Member>,
+    /// UUIDs of the data directories of brokers that have left. They never join again.
+    #[prost(string, repeated, tag = "2")]
+    pub retired_storage_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The leader of the quorum; absent: the broker that answers knows none, and its answer may be old.
+    #[prost(int32, optional, tag = "3")]
+    pub quorum_leader: ::core::option::Option<i32>,
+    /// The broker that holds the disruption token.
+    #[prost(int32, optional, tag = "4")]
+    pub token_holder: ::core::option::Option<i32>,
+    /// Whether each broker would get the disruption token.
+    #[prost(bool, tag = "5")]
+    pub any_may_stop: bool,
+    /// Partitions that move or have replicas out of sync.
+    #[prost(int32, tag = "6")]
+    pub partitions_syncing: i32,
+    /// Partitions without a leader, or with fewer in-sync replicas than their minimum.
+    #[prost(int32, tag = "7")]
+    pub partitions_unavailable: i32,
+    /// Partitions whose preferred replica could lead and does not.
+    #[prost(int32, tag = "8")]
+    pub leaders_displaced: i32,
+}
+/// One broker.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Member {
+    /// Its id.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// Its node name. A broker that is being replaced shares it with its replacement.
+    #[prost(string, tag = "2")]
+    pub node_name: ::prost::alloc::string::String,
+    /// UUID of its data directory.
+    #[prost(string, tag = "3")]
+    pub storage_id: ::prost::alloc::string::String,
+    /// Its rack; empty: none.
+    #[prost(string, tag = "4")]
+    pub rack: ::prost::alloc::string::String,
+    /// The quorum does not hear it, or it still opens its log.
+    #[prost(bool, tag = "5")]
+    pub fenced: bool,
+    /// It leaves the cluster once it holds no replica.
+    #[prost(bool, tag = "6")]
+    pub leaving: bool,
+    /// It has replicas, or gets some, that no move takes away.
+    #[prost(bool, tag = "7")]
+    pub assigned: bool,
+}
+/// Asks for a change.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ChangeMembersRequest {
+    /// The change.
+    #[prost(oneof = "change_members_request::Change", tags = "1, 2, 3, 4, 5, 6, 7")]
+    pub change: ::core::option::Option<change_members_request::Change>,
+}
+/// Nested message and enum types in `ChangeMembersRequest`.
+pub mod change_members_request {
+    /// The change.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Change {
+        /// Id of a broker that is to stop. Refused with DISRUPTION_UNSAFE while the cluster needs it.
+        #[prost(int32, tag = "1")]
+        TakeToken(i32),
+        /// Id of a broker that does not stop after all.
+        #[prost(int32, tag = "2")]
+        ReturnToken(i32),
+        /// Sets a rack.
+        #[prost(message, tag = "3")]
+        SetRack(super::SetRack),
+        /// Decommissions brokers.
+        #[prost(message, tag = "4")]
+        ScaleIn(super::ScaleIn),
+        /// Id of a leaving broker that is to stay.
+        #[prost(int32, tag = "5")]
+        Keep(i32),
+        /// Replaces a broker whose disk is lost. Refused with LAST_COPY if that would lose records.
+        #[prost(message, tag = "6")]
+        Replace(super::Replace),
+        /// Balances replicas or leaders.
+        #[prost(message, tag = "7")]
+        Rebalance(super::Rebalance),
+    }
+}
+/// Sets the rack of a broker.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetRack {
+    /// The broker.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// Its rack.
+    #[prost(string, tag = "2")]
+    pub rack: ::prost::alloc::string::String,
+}
+/// Decommissions all of these brokers, or none.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScaleIn {
+    /// The brokers.
+    #[prost(int32, repeated, tag = "1")]
+    pub broker_ids: ::prost::alloc::vec::Vec<i32>,
+}
+/// Replaces a broker.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Replace {
+    /// The broker whose disk is lost.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// The broker that gets its replicas; absent: the old one only gives up its node name.
+    #[prost(int32, optional, tag = "2")]
+    pub replacement_id: ::core::option::Option<i32>,
+}
+/// Balances replicas and leaders.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Rebalance {
+    /// Elect preferred leaders, and move no replica.
+    #[prost(bool, tag = "1")]
+    pub leaders_only: bool,
+}
+/// The quorum has accepted the change.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ChangeMembersResponse {}
+/// Generated client implementations.
+pub mod member_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// What the operator asks of a cluster about its brokers. Any broker that serves answers, on the internal listener.
+    #[derive(Debug, Clone)]
+    pub struct MemberServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl MemberServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> MemberServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> MemberServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            MemberServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// The brokers and the state of their replicas, from one revision of the metadata.
+        pub async fn get_members(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetMembersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMembersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.MemberService/GetMembers",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.internal.v1.MemberService", "GetMembers"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Asks the quorum for a change. Each may be repeated.
+        pub async fn change_members(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ChangeMembersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeMembersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.MemberService/ChangeMembers",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.internal.v1.MemberService",
+                        "ChangeMembers",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod member_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with MemberServiceServer.
+    #[async_trait]
+    pub trait MemberService: std::marker::Send + std::marker::Sync + 'static {
+        /// The brokers and the state of their replicas, from one revision of the metadata.
+        async fn get_members(
+            &self,
+            request: tonic::Request<super::GetMembersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMembersResponse>,
+            tonic::Status,
+        >;
+        /// Asks the quorum for a change. Each may be repeated.
+        async fn change_members(
+            &self,
+            request: tonic::Request<super::ChangeMembersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeMembersResponse>,
+            tonic::Status,
+        >;
+    }
+    /// What the operator asks of a cluster about its brokers. Any broker that serves answers, on the internal listener.
+    #[derive(Debug)]
+    pub struct MemberServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> MemberServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for MemberServiceServer<T>
+    where
+        T: MemberService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.internal.v1.MemberService/GetMembers" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetMembersSvc<T: MemberService>(pub Arc<T>);
+                    impl<
+                        T: MemberService,
+                    > tonic::server::UnaryService<super::GetMembersRequest>
+                    for GetMembersSvc<T> {
+                        type Response = super::GetMembersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetMembersRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MemberService>::get_members(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetMembersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.internal.v1.MemberService/ChangeMembers" => {
+                    #[allow(non_camel_case_types)]
+                    struct ChangeMembersSvc<T: MemberService>(pub Arc<T>);
+                    impl<
+                        T: MemberService,
+                    > tonic::server::UnaryService<super::ChangeMembersRequest>
+                    for ChangeMembersSvc<T> {
+                        type Response = super::ChangeMembersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ChangeMembersRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MemberService>::change_members(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ChangeMembersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for MemberServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.internal.v1.MemberService";
+    impl<T> tonic::server::NamedService for MemberServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
 /// Asks to become a member.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JoinRequest {
@@ -1096,6 +1710,9 @@ pub struct DeliverRequest {
     /// What it says, in a form of the quorum's own.
     #[prost(bytes = "bytes", tag = "3")]
     pub message: ::prost::bytes::Bytes,
+    /// The broker that it is meant for; 0: not said. The replacement of a broker may have the same address.
+    #[prost(int32, tag = "4")]
+    pub recipient_id: i32,
 }
 /// The stream has ended.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -78,6 +78,10 @@ pub enum Applied {
     InSync(JudgedInSync),
     /// Ends of logs are known. Where they were the last that were waited for, somebody leads.
     LogEndsKnown,
+    /// The broker has another rack.
+    RackSet,
+    /// The disruption token was taken or returned.
+    DisruptionTokenChanged,
 }
 
 /// A broker's registration.

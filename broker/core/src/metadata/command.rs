@@ -19,13 +19,15 @@ use super::topic_config::TopicConfig;
 
 /// The highest feature level that this program knows. Raised with each new kind of command, each
 /// change of a persisted format, and each change of what an old command does (placement included).
-pub const FEATURE_LEVEL: u32 = 4;
+pub const FEATURE_LEVEL: u32 = 5;
 /// The feature level of everything about the tier.
 pub const TIER_LEVEL: u32 = 2;
 /// The feature level of consumer groups, and of what several brokers have to know of each other.
 pub const GROUPS_LEVEL: u32 = 3;
 /// The feature level of replicas on several brokers: fencing, elections, changes of in-sync sets.
 pub const REPLICAS_LEVEL: u32 = 4;
+/// The feature level of what the operator needs for several brokers: disruption tokens, and racks set by command.
+pub const OPERATOR_LEVEL: u32 = 5;
 
 /// A change of the metadata. Each is judged alone, and accepted or refused as a whole.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -115,6 +117,25 @@ pub enum Command {
     /// How far a broker's logs reach, where the partition waits for that to find a leader, see
     /// [`super::Partition::last_known`].
     TellLogEnds(TellLogEnds),
+    /// Sets the rack of a broker. A registration without a rack keeps it.
+    SetRack {
+        /// The broker.
+        broker: BrokerId,
+        /// Its rack.
+        rack: String,
+    },
+    /// Asks whether a broker may stop now, see [`super::DisruptionToken`]. The holder may ask again, and is judged again.
+    TakeDisruptionToken {
+        /// The broker.
+        broker: BrokerId,
+        /// When, by the proposer's wall clock, in milliseconds since the epoch.
+        time_ms: i64,
+    },
+    /// The broker does not stop after all. Changes nothing unless it holds the token.
+    ReturnDisruptionToken {
+        /// The broker.
+        broker: BrokerId,
+    },
 }
 
 impl Command {
@@ -149,6 +170,9 @@ impl Command {
             | Command::MoveReplicas(_)
             | Command::LeadWithLoss { .. }
             | Command::TellLogEnds(_) => REPLICAS_LEVEL,
+            Command::SetRack { .. }
+            | Command::TakeDisruptionToken { .. }
+            | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)
             | Command::ConfirmIncarnation(_)

@@ -233,6 +233,15 @@ impl Identity {
         }
     }
 
+    /// Records the id that a cluster of several has given this broker, durably. Must come after the quorum's files are made,
+    /// and before the broker says anything in the quorum: a voter has to come back without asking for its id.
+    pub fn joined(&mut self, broker: BrokerId) -> Result<(), MetadataError> {
+        self.replace(State {
+            broker: Some(broker),
+            ..self.state.clone()
+        })
+    }
+
     /// Records a new incarnation, durably: before each registration, and once a minute before
     /// `ConfirmIncarnation`. Takes the clean-stop marker away, so that it comes before the first
     /// append.

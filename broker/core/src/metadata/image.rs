@@ -1,6 +1,7 @@
 //! The whole state of the cluster's metadata, and how commands change it.
 
 mod brokers;
+mod disruption;
 mod duty;
 mod elections;
 mod groups;
@@ -23,7 +24,9 @@ use headwater_record::LeaderEpoch;
 
 use super::applied::Applied;
 use super::command::{Command, FEATURE_LEVEL, FormCluster};
-use super::parts::{Broker, Cluster, NamedProducer, Partition, Tombstone, Topic, TopicDefaults};
+use super::parts::{
+    Broker, Cluster, DisruptionToken, NamedProducer, Partition, Tombstone, Topic, TopicDefaults,
+};
 use super::refused::Refused;
 use super::tier::RestoredFrom;
 use super::topic_config::EffectiveConfig;
@@ -55,6 +58,7 @@ pub struct Image {
     /// name alone take lower ones for old news.
     pub(super) first_leader_epoch: LeaderEpoch,
     pub(super) restored_from: Option<RestoredFrom>,
+    pub(super) disruption_token: Option<DisruptionToken>,
 }
 
 impl Default for Image {
@@ -75,6 +79,7 @@ impl Default for Image {
             next_producer: ProducerId(1),
             first_leader_epoch: LeaderEpoch(0),
             restored_from: None,
+            disruption_token: None,
         }
     }
 }
@@ -119,6 +124,11 @@ impl Image {
             }
             Command::RetireBroker { broker } => self.retire_broker(*broker)?,
             Command::SetDuty { broker, duty } => self.set_duty(*broker, *duty)?,
+            Command::SetRack { broker, rack } => self.set_rack(*broker, rack)?,
+            Command::TakeDisruptionToken { broker, time_ms } => {
+                self.take_disruption_token(*broker, *time_ms)?
+            }
+            Command::ReturnDisruptionToken { broker } => self.return_disruption_token(*broker),
         };
         if applied.changes() {
             self.revision = self.next_revision();
@@ -154,6 +164,11 @@ impl Image {
     /// The broker that a data directory was, if that was retired.
     pub fn retired(&self, storage: StorageId) -> Option<BrokerId> {
         self.retired.get(&storage).copied()
+    }
+
+    /// The data directories of all retired brokers.
+    pub fn retired_storage(&self) -> impl Iterator<Item = StorageId> {
+        self.retired.keys().copied()
     }
 
     /// All brokers, by id. Those that were retired are none any more.

@@ -30,8 +30,8 @@ pub use answered::Answered;
 pub use applied::{Applied, Registered};
 pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
-    FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer, LostWrites, REPLICAS_LEVEL,
-    RegisterBroker, TIER_LEVEL, UpdateTopic,
+    FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer, LostWrites, OPERATOR_LEVEL,
+    REPLICAS_LEVEL, RegisterBroker, TIER_LEVEL, UpdateTopic,
 };
 pub use encoded::EncodedCommand;
 pub use error::MetadataError;
@@ -44,7 +44,8 @@ pub use log::{Format, MetadataReport};
 pub use log_ends::TellLogEnds;
 pub use moves::{MoveReplicas, ReplicaMove};
 pub use parts::{
-    Broker, Cluster, Duty, LogEnd, NamedProducer, Partition, Tombstone, Topic, TopicDefaults,
+    Broker, Cluster, DisruptionToken, Duty, LogEnd, NamedProducer, Partition, Tombstone, Topic,
+    TopicDefaults,
 };
 pub(crate) use racks::Racks;
 pub use refused::Refused;

@@ -65,6 +65,11 @@ pub enum Duty {
 }
 
 impl Broker {
+    /// Whether replicas may move to it.
+    pub fn takes_replicas(&self) -> bool {
+        !self.fenced && self.duty == Duty::Full
+    }
+
     /// The broker under its present registration.
     pub fn peer(&self) -> Peer {
         Peer {
@@ -72,6 +77,16 @@ impl Broker {
             epoch: self.epoch,
         }
     }
+}
+
+/// The quorum's permission for one broker to stop. A cluster has at most one. The holder leads only partitions that no other
+/// replica can lead. The token ends when it is returned or any broker is fenced, the holder included.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct DisruptionToken {
+    /// The holder.
+    pub broker: BrokerId,
+    /// From this time on another broker may take the token, in milliseconds since the epoch.
+    pub expire_time_ms: i64,
 }
 
 /// A topic.

@@ -120,6 +120,14 @@ pub enum Refused {
         /// What to do.
         remedy: &'static str,
     },
+    /// The cluster needs the broker just now.
+    #[error("broker {broker} may not stop now: {cause}")]
+    DisruptionUnsafe {
+        /// The broker.
+        broker: BrokerId,
+        /// What needs it.
+        cause: String,
+    },
     /// No broker has that id.
     #[error("there is no broker {broker}")]
     BrokerNotFound {
@@ -221,6 +229,7 @@ impl Refused {
             Refused::TooFewBrokersLeft { .. } => Reason::NotEnoughBrokers,
             Refused::LastCopy { .. } => Reason::LastCopy,
             Refused::LimitExceeded { .. } => Reason::LimitExceeded,
+            Refused::DisruptionUnsafe { .. } => Reason::DisruptionUnsafe,
             Refused::BrokerNotFound { .. } => Reason::BrokerNotFound,
             Refused::BrokerRetired { .. } => Reason::BrokerRetired,
             Refused::BrokerEpochStale { .. } => Reason::BrokerEpochStale,
@@ -289,7 +298,9 @@ impl Refused {
             Refused::LimitExceeded { what, limit, .. } => {
                 vec![("what", (*what).to_owned()), ("limit", limit.to_string())]
             }
-            Refused::BrokerNotFound { broker } | Refused::BrokerRetired { broker } => {
+            Refused::BrokerNotFound { broker }
+            | Refused::BrokerRetired { broker }
+            | Refused::DisruptionUnsafe { broker, .. } => {
                 vec![("broker_id", broker.to_string())]
             }
             Refused::BrokerEpochStale {

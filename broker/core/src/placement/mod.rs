@@ -19,7 +19,7 @@ use headwater_log::PartitionKey;
 pub use self::operation::{Operation, Planned, successor};
 pub use self::plan::{Holders, Plan, PlannedMove};
 use crate::ids::{BrokerId, TopicId};
-use crate::metadata::{Broker, Duty, Image, Partition, Racks, ReplicaMove};
+use crate::metadata::{Duty, Image, Partition, Racks, ReplicaMove};
 
 /// Which brokers are to hold which partitions.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -54,11 +54,6 @@ struct TooFewBrokers {
     topics: BTreeSet<TopicId>,
 }
 
-/// Whether a broker gets new replicas.
-fn takes_replicas(broker: &Broker) -> bool {
-    !broker.fenced && broker.duty == Duty::Full
-}
-
 impl Layout {
     /// What there will be once everything has moved that is under way.
     fn of(image: &Image) -> Layout {
@@ -73,7 +68,7 @@ impl Layout {
         };
         let mut partitions: Vec<Placed> = image.all_partitions().map(placed).collect();
         partitions.sort_by_key(|placed| (placed.key.index, placed.key.topic));
-        let hosts = image.brokers().filter(|broker| takes_replicas(broker));
+        let hosts = image.brokers().filter(|broker| broker.takes_replicas());
         Layout {
             hosts: hosts.map(|broker| broker.id).collect(),
             racks: image.racks(),

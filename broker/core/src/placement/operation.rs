@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use headwater_log::PartitionKey;
 
-use super::{Layout, Plan, takes_replicas};
+use super::{Layout, Plan};
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::MOVES_PER_COMMAND_MAX;
 use crate::metadata::{
@@ -20,6 +20,8 @@ pub enum Operation {
     Undrain(BrokerId),
     /// The broker's replicas move to others. Then it leaves the cluster for good.
     Decommission(BrokerId),
+    /// Decommissions several brokers, or none of them. No replica moves from one of them to another.
+    ScaleIn(Vec<BrokerId>),
     /// A broker's disk is lost: another one gets its replicas.
     Replace {
         /// Whose disk is lost.
@@ -32,6 +34,8 @@ pub enum Operation {
     },
     /// Replicas and leaders are spread evenly.
     Rebalance,
+    /// Preferred replicas that are in sync lead again. No records move.
+    ElectPreferredLeaders,
     /// One partition moves.
     Move(ReplicaMove),
     /// A broker leads a partition that has no leader. What it does not have is lost.
@@ -71,7 +75,8 @@ impl Operation {
         match self {
             Operation::Drain(broker) => draft.drain(broker)?,
             Operation::Undrain(broker) => draft.undrain(broker)?,
-            Operation::Decommission(broker) => draft.decommission(broker)?,
+            Operation::Decommission(broker) => draft.decommission(&[broker])?,
+            Operation::ScaleIn(brokers) => draft.decommission(&brokers)?,
             Operation::Replace {
                 old,
                 new,
@@ -81,6 +86,15 @@ impl Operation {
                 let mut layout = Layout::of(image);
                 layout.balance();
                 draft.reach(&layout)?;
+            }
+            Operation::ElectPreferredLeaders => {
+                let in_place = image
+                    .displaced_leaders()
+                    .map(|(key, partition)| ReplicaMove {
+                        partition: key,
+                        replicas: partition.replicas.clone(),
+                    });
+                draft.send(in_place.collect())?;
             }
             Operation::Move(one) => draft.send(vec![one])?,
             Operation::LeadWithLoss { partition, broker } => {
@@ -141,15 +155,19 @@ impl Draft {
         self.send(stops.collect())
     }
 
-    fn decommission(&mut self, broker: BrokerId) -> Result<(), Refused> {
-        self.set_duty(broker, Duty::Leaving)?;
-        self.check_copies(
-            broker,
-            "bring the broker back, or replace it and accept the loss",
-        )?;
+    fn decommission(&mut self, brokers: &[BrokerId]) -> Result<(), Refused> {
+        for &broker in brokers {
+            self.set_duty(broker, Duty::Leaving)?;
+            self.check_copies(
+                broker,
+                "bring the broker back, or replace it and accept the loss",
+            )?;
+        }
         let mut layout = Layout::of(&self.image);
-        let emptied = layout.empty(broker);
-        emptied.map_err(|error| self.too_few_brokers(broker, &error.topics))?;
+        for &broker in brokers {
+            let emptied = layout.empty(broker);
+            emptied.map_err(|error| self.too_few_brokers(broker, &error.topics))?;
+        }
         self.reach(&layout)
     }
 
@@ -170,7 +188,7 @@ impl Draft {
         let Some(new) = new else {
             return Ok(());
         };
-        if !self.image.broker(new).is_some_and(takes_replicas) {
+        if !self.image.broker(new).is_some_and(Broker::takes_replicas) {
             let allowed = "name a live broker that is not drained";
             return Err(invalid("replacement_id", new, allowed));
         }
@@ -247,7 +265,7 @@ impl Draft {
 /// only one that holds nothing.
 pub fn successor(image: &Image, old: BrokerId) -> Option<BrokerId> {
     let name = &image.broker(old)?.node_name;
-    let live = || image.brokers().filter(|broker| takes_replicas(broker));
+    let live = || image.brokers().filter(|broker| broker.takes_replicas());
     let namesake = live().find(|broker| broker.node_name == *name);
     let mut empty = live().filter(|broker| broker.replicas == 0);
     let only = empty.next().filter(|_| empty.next().is_none());

@@ -12,7 +12,9 @@ use crate::limits::{
     NODE_NAME_BYTES_MAX, VERSION_BYTES_MAX,
 };
 use crate::metadata::applied::{Applied, Registered};
-use crate::metadata::command::{ConfirmIncarnation, LostWrites, REPLICAS_LEVEL, RegisterBroker};
+use crate::metadata::command::{
+    ConfirmIncarnation, LostWrites, OPERATOR_LEVEL, REPLICAS_LEVEL, RegisterBroker,
+};
 use crate::metadata::parts::{Broker, Duty};
 use crate::metadata::refused::Refused;
 use crate::names::is_namespace;
@@ -29,6 +31,7 @@ impl Image {
             return Err(Refused::BrokerRetired { broker });
         }
         self.check_registration(register)?;
+        let keeps_rack = register.rack.is_empty() && self.feature_level >= OPERATOR_LEVEL;
         let id = match self
             .brokers
             .values_mut()
@@ -36,7 +39,9 @@ impl Image {
         {
             Some(broker) if broker.incarnation == incarnation => {
                 broker.addresses = register.addresses.clone();
-                broker.rack.clone_from(&register.rack);
+                if !keeps_rack {
+                    broker.rack.clone_from(&register.rack);
+                }
                 return Ok(Registered {
                     broker: broker.id,
                     epoch: broker.epoch,
@@ -60,7 +65,10 @@ impl Image {
             incarnation,
             feature_level_max: register.feature_level_max,
             addresses: register.addresses.clone(),
-            rack: register.rack.clone(),
+            rack: match known {
+                Some(known) if keeps_rack => known.rack.clone(),
+                _ => register.rack.clone(),
+            },
             fenced: false,
             duty: known.map(|broker| broker.duty).unwrap_or_default(),
             replicas: known.map_or(0, |broker| broker.replicas),
@@ -91,6 +99,17 @@ impl Image {
         })
     }
 
+    pub(super) fn set_rack(&mut self, broker: BrokerId, rack: &str) -> Result<Applied, Refused> {
+        check_rack(rack)?;
+        let known = self.brokers.get_mut(&broker);
+        let known = known.ok_or(Refused::BrokerNotFound { broker })?;
+        if known.rack == rack {
+            return Ok(Applied::Nothing);
+        }
+        rack.clone_into(&mut known.rack);
+        Ok(Applied::RackSet)
+    }
+
     fn check_registration(&self, register: &RegisterBroker) -> Result<(), Refused> {
         let RegisterBroker {
             storage,
@@ -118,10 +137,7 @@ impl Image {
             let allowed = format!("give at most {VERSION_BYTES_MAX} bytes");
             return Err(invalid("version", version, &allowed));
         }
-        if rack.len() > NODE_NAME_BYTES_MAX {
-            let allowed = format!("give at most {NODE_NAME_BYTES_MAX} bytes");
-            return Err(invalid("rack", rack, &allowed));
-        }
+        check_rack(rack)?;
         check_addresses(addresses)?;
         if *feature_level_max < self.feature_level {
             let (needed, level) = (self.feature_level, *feature_level_max);
@@ -249,6 +265,14 @@ impl Image {
         self.forget_last_known(confirm.broker);
         Ok(Applied::IncarnationConfirmed)
     }
+}
+
+fn check_rack(rack: &str) -> Result<(), Refused> {
+    if rack.len() > NODE_NAME_BYTES_MAX {
+        let allowed = format!("give at most {NODE_NAME_BYTES_MAX} bytes");
+        return Err(invalid("rack", rack, &allowed));
+    }
+    Ok(())
 }
 
 fn check_addresses(addresses: &BTreeMap<String, String>) -> Result<(), Refused> {

@@ -22,6 +22,13 @@ impl Image {
         if let Some(known) = self.brokers.get_mut(&broker) {
             known.duty = duty;
         }
+        self.elect_again(broker);
+        self.grow_groups_topic();
+        Ok(Applied::DutyChanged)
+    }
+
+    /// Elects the leaders of a broker's partitions after its drain has begun or ended.
+    pub(super) fn elect_again(&mut self, broker: BrokerId) {
         let live = self.live_brokers();
         self.change_partitions_of(broker, |partition, rule| {
             partition.change(|partition| {
@@ -31,8 +38,6 @@ impl Image {
                 }
             });
         });
-        self.grow_groups_topic();
-        Ok(Applied::DutyChanged)
     }
 
     /// The brokers that are not about to leave.
@@ -57,6 +62,7 @@ impl Image {
         }
         self.retired.insert(known.storage, broker);
         self.brokers.remove(&broker);
+        self.return_disruption_token(broker);
         // What it has of deleted topics is nobody's business any more.
         let unconfirmed = self.tombstones().map(|(id, _)| id);
         for id in unconfirmed.collect::<Vec<TopicId>>() {

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use headwater_log::PartitionKey;
+
 use super::Image;
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::LostWrites;
-use crate::metadata::parts::{Duty, Partition, Topic};
+use crate::metadata::parts::{Broker, Duty, Partition, Topic};
 use crate::metadata::refused::Refused;
 use crate::metadata::topic_config::Durability;
 
@@ -46,13 +48,29 @@ impl Image {
     /// The brokers that may lead and be in sync.
     pub(super) fn live_brokers(&self) -> LiveBrokers {
         let live = self.brokers.values().filter(|broker| !broker.fenced);
-        LiveBrokers(live.map(|broker| (broker.id, broker.duty)).collect())
+        let stopping = self.disruption_token.map(|token| token.broker);
+        let duty = |broker: &Broker| match stopping == Some(broker.id) {
+            true => Duty::Drained,
+            false => broker.duty,
+        };
+        LiveBrokers(live.map(|broker| (broker.id, duty(broker))).collect())
+    }
+
+    /// The partitions whose preferred replica could lead and does not. Partitions that move are left out.
+    pub fn displaced_leaders(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
+        let live = self.live_brokers();
+        self.all_partitions().filter(move |(_, partition)| {
+            partition.moving_to.is_empty() && !partition.is_led_as_preferred(&live)
+        })
     }
 
     /// Fences a broker or ends that, and elects leaders of the partitions that it holds.
     pub(super) fn set_fenced(&mut self, broker: BrokerId, fenced: bool) {
         if let Some(known) = self.brokers.get_mut(&broker) {
             known.fenced = fenced;
+        }
+        if fenced {
+            self.disruption_token = None;
         }
         let live = self.live_brokers();
         self.change_partitions_of(broker, |partition, rule| {

@@ -13,7 +13,7 @@ use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, MOVES_PER_COMMAND_MAX, REPLICAS_CATCHING_UP_MAX};
 use crate::metadata::applied::Applied;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
-use crate::metadata::parts::Partition;
+use crate::metadata::parts::{Broker, Partition};
 use crate::metadata::refused::Refused;
 
 impl Image {
@@ -49,7 +49,6 @@ impl Image {
     }
 
     fn check_moves(&self, moves: &[ReplicaMove]) -> Result<(), Refused> {
-        let live = self.live_brokers();
         let mut added: BTreeMap<BrokerId, usize> = BTreeMap::new();
         for ReplicaMove {
             partition,
@@ -79,7 +78,7 @@ impl Image {
                 .into_iter()
                 .filter(|id| !present.replicas.contains(id))
             {
-                if !live.has_full(*new) {
+                if !self.broker(*new).is_some_and(Broker::takes_replicas) {
                     let allowed =
                         format!("broker {new} is not live, or is drained, and takes none");
                     return Err(invalid("replicas", &given(), &allowed));
@@ -196,7 +195,7 @@ impl Partition {
         !self.moving_to.is_empty() && self.moving_to.iter().all(|id| self.isr.contains(id))
     }
 
-    fn is_led_as_preferred(&self, live: &LiveBrokers) -> bool {
+    pub(super) fn is_led_as_preferred(&self, live: &LiveBrokers) -> bool {
         let preferred = self.preferred_leader(live);
         preferred.is_none() || self.leader == preferred
     }

@@ -56,6 +56,7 @@ impl Image {
             next_producer: snapshot.next_producer.max(next_producer_min),
             first_leader_epoch: snapshot.first_leader_epoch,
             restored_from,
+            disruption_token: None,
         }
     }
 

@@ -1,6 +1,7 @@
 //! What commands do, and why they are refused.
 
 mod defaults;
+mod disruption;
 mod duty;
 mod elections;
 mod groups;

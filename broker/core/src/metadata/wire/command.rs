@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use prost::Message as _;
 
-use super::duty::{RetireBrokerMessage, SetDutyMessage, duty_number, read_duty};
+use super::duty::{
+    BrokerIdMessage, SetDutyMessage, SetRackMessage, TokenMessage, duty_number, read_duty,
+};
 use super::in_sync::{ChangeInSyncMessage, PeerMessage};
 use super::log_ends::TellLogEndsMessage;
 use super::moves::{LeadWithLossMessage, MoveReplicasMessage};
@@ -24,7 +26,7 @@ struct Envelope {
     feature_level: u32,
     #[prost(
         oneof = "Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27"
     )]
     body: Option<Body>,
 }
@@ -76,7 +78,13 @@ enum Body {
     #[prost(message, tag = "23")]
     LeadWithLoss(LeadWithLossMessage),
     #[prost(message, tag = "24")]
-    RetireBroker(RetireBrokerMessage),
+    RetireBroker(BrokerIdMessage),
+    #[prost(message, tag = "25")]
+    SetRack(SetRackMessage),
+    #[prost(message, tag = "26")]
+    TakeDisruptionToken(TokenMessage),
+    #[prost(message, tag = "27")]
+    ReturnDisruptionToken(BrokerIdMessage),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -288,11 +296,24 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         Command::ChangeInSync(change) => Body::ChangeInSync(change.into()),
         Command::TellLogEnds(told) => Body::TellLogEnds(told.into()),
         Command::RetireBroker { broker } => {
-            Body::RetireBroker(RetireBrokerMessage { broker: broker.0 })
+            Body::RetireBroker(BrokerIdMessage { broker: broker.0 })
         }
         Command::MoveReplicas(moves) => Body::MoveReplicas(moves.into()),
         Command::LeadWithLoss { partition, broker } => {
             Body::LeadWithLoss(LeadWithLossMessage::new(*partition, *broker))
+        }
+        Command::SetRack { broker, rack } => Body::SetRack(SetRackMessage {
+            broker: broker.0,
+            rack: rack.clone(),
+        }),
+        Command::TakeDisruptionToken { broker, time_ms } => {
+            Body::TakeDisruptionToken(TokenMessage {
+                broker: broker.0,
+                time_ms: *time_ms,
+            })
+        }
+        Command::ReturnDisruptionToken { broker } => {
+            Body::ReturnDisruptionToken(BrokerIdMessage { broker: broker.0 })
         }
         Command::SetDuty { broker, duty } => Body::SetDuty(SetDutyMessage {
             broker: broker.0,
@@ -418,6 +439,17 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
             let (partition, broker) = lead.read()?;
             Command::LeadWithLoss { partition, broker }
         }
+        Body::SetRack(set) => Command::SetRack {
+            broker: BrokerId(set.broker),
+            rack: set.rack,
+        },
+        Body::TakeDisruptionToken(take) => Command::TakeDisruptionToken {
+            broker: BrokerId(take.broker),
+            time_ms: take.time_ms,
+        },
+        Body::ReturnDisruptionToken(holder) => Command::ReturnDisruptionToken {
+            broker: BrokerId(holder.broker),
+        },
         Body::SetDuty(set) => Command::SetDuty {
             broker: BrokerId(set.broker),
             duty: read_duty(set.duty)?,

@@ -12,9 +12,26 @@ pub(super) struct SetDutyMessage {
 }
 
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-pub(super) struct RetireBrokerMessage {
+pub(super) struct BrokerIdMessage {
     #[prost(uint32, tag = "1")]
     pub(super) broker: u32,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub(super) struct SetRackMessage {
+    #[prost(uint32, tag = "1")]
+    pub(super) broker: u32,
+    #[prost(string, tag = "2")]
+    pub(super) rack: String,
+}
+
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+pub(super) struct TokenMessage {
+    #[prost(uint32, tag = "1")]
+    pub(super) broker: u32,
+    /// In a command the time of the request, in an image the time of expiry.
+    #[prost(int64, tag = "2")]
+    pub(super) time_ms: i64,
 }
 
 pub(super) fn duty_number(duty: Duty) -> u32 {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use prost::Message as _;
 
-use super::duty::{duty_number, read_duty};
+use super::duty::{TokenMessage, duty_number, read_duty};
 use super::topic::{TombstoneMessage, TopicDefaultsMessage, TopicMessage};
 use super::{WireError, id, malformed, producer_name, topic_name};
 use headwater_record::LeaderEpoch;
@@ -16,7 +16,7 @@ use crate::ids::{
 use crate::limits::NUMBER_MAX;
 use crate::metadata::command::FEATURE_LEVEL;
 use crate::metadata::image::Image;
-use crate::metadata::parts::{Broker, Cluster, NamedProducer};
+use crate::metadata::parts::{Broker, Cluster, DisruptionToken, NamedProducer};
 use crate::metadata::tier::RestoredFrom;
 use crate::names::TopicName;
 
@@ -50,6 +50,8 @@ struct ImageMessage {
     first_leader_epoch: u32,
     #[prost(message, repeated, tag = "14")]
     retired: Vec<RetiredMessage>,
+    #[prost(message, optional, tag = "15")]
+    disruption_token: Option<TokenMessage>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -179,6 +181,10 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         }),
         topic_defaults: image.topic_defaults.as_ref().map(Into::into),
         groups_topic: image.groups_topic.as_deref().map(Into::into),
+        disruption_token: image.disruption_token.map(|token| TokenMessage {
+            broker: token.broker.0,
+            time_ms: token.expire_time_ms,
+        }),
     };
     message.encode_to_vec()
 }
@@ -221,6 +227,10 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
         next_broker: BrokerId(message.next_broker),
         next_producer: ProducerId(message.next_producer),
         first_leader_epoch: LeaderEpoch(message.first_leader_epoch),
+        disruption_token: message.disruption_token.map(|token| DisruptionToken {
+            broker: BrokerId(token.broker),
+            expire_time_ms: token.time_ms,
+        }),
         restored_from: message
             .restored_from
             .as_ref()

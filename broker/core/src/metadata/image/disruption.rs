@@ -1,0 +1,84 @@
+//! Whether a broker may stop now.
+
+use super::Image;
+use crate::ids::BrokerId;
+use crate::limits::DISRUPTION_TOKEN_MS;
+use crate::metadata::applied::Applied;
+use crate::metadata::parts::DisruptionToken;
+use crate::metadata::refused::Refused;
+
+impl Image {
+    /// The permission to stop that a broker holds. It may have expired.
+    pub fn disruption_token(&self) -> Option<DisruptionToken> {
+        self.disruption_token
+    }
+
+    /// Whether each broker would get the token.
+    pub fn may_any_broker_stop(&self) -> bool {
+        self.disruption_token.is_none()
+            && self.brokers().all(|broker| !broker.fenced)
+            && self.partition_that_needs(|_| true).is_none()
+    }
+
+    pub(super) fn take_disruption_token(
+        &mut self,
+        broker: BrokerId,
+        time_ms: i64,
+    ) -> Result<Applied, Refused> {
+        self.broker(broker)
+            .ok_or(Refused::BrokerNotFound { broker })?;
+        if let Some(cause) = self.obstacle_to_stop(broker, time_ms) {
+            return Err(Refused::DisruptionUnsafe { broker, cause });
+        }
+        self.disruption_token = Some(DisruptionToken {
+            broker,
+            expire_time_ms: time_ms.saturating_add(DISRUPTION_TOKEN_MS),
+        });
+        self.elect_again(broker);
+        Ok(Applied::DisruptionTokenChanged)
+    }
+
+    pub(super) fn return_disruption_token(&mut self, broker: BrokerId) -> Applied {
+        let returned = self
+            .disruption_token
+            .take_if(|token| token.broker == broker);
+        if returned.is_none() {
+            return Applied::Nothing;
+        }
+        self.elect_again(broker);
+        Applied::DisruptionTokenChanged
+    }
+
+    fn obstacle_to_stop(&self, broker: BrokerId, time_ms: i64) -> Option<String> {
+        if let Some(token) = self.disruption_token
+            && token.broker != broker
+            && time_ms < token.expire_time_ms
+        {
+            return Some(format!("broker {} is about to stop", token.broker));
+        }
+        // This protects the majority of the quorum too, whoever its voters are.
+        if let Some(down) = self
+            .brokers()
+            .find(|other| other.fenced && other.id != broker)
+        {
+            return Some(format!("broker {} is down", down.id));
+        }
+        self.partition_that_needs(|member| *member == broker)
+    }
+
+    /// A partition that would have too few in-sync replicas without one of these brokers, in words. A topic that needs all
+    /// of its replicas pauses at every restart: it only asks that the others are in sync.
+    fn partition_that_needs(&self, stops: impl Fn(&BrokerId) -> bool) -> Option<String> {
+        self.all_topics().find_map(|topic| {
+            let needed = (topic.min_in_sync() as usize).min(topic.replicas().saturating_sub(1));
+            let mut partitions = topic.partitions.iter();
+            let index = partitions.position(|partition| {
+                partition.isr.len() <= needed && partition.isr.iter().any(&stops)
+            })?;
+            Some(format!(
+                "partition {}/{index} would have too few in-sync replicas (minimum {needed})",
+                topic.name
+            ))
+        })
+    }
+}

@@ -1,0 +1,121 @@
+//! Disruption tokens, and what else the operator asks for around a restart.
+
+use super::elections::{fence, in_sync, judge, restart, state, three, unfence};
+use super::*;
+use crate::limits::DISRUPTION_TOKEN_MS;
+use crate::metadata::EncodedCommand;
+use crate::metadata::command::LostWrites;
+use crate::metadata::testing::peer;
+use crate::placement::Operation;
+
+/// Applies a command by way of its persisted form.
+fn accept(image: &mut Image, command: Command) {
+    let encoded = EncodedCommand::of(&command, image).unwrap();
+    assert_eq!(encoded.decode().as_ref(), Ok(&command));
+    image.apply(&command).unwrap();
+    assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&*image));
+}
+
+fn take(broker: u32, time_ms: i64) -> Command {
+    let broker = BrokerId(broker);
+    Command::TakeDisruptionToken { broker, time_ms }
+}
+
+fn must_stay(image: &Image, broker: u32, cause: &str) {
+    let message = format!("broker {broker} may not stop now: {cause}");
+    refused(image, take(broker, 1), "DISRUPTION_UNSAFE", &message);
+    assert!(!image.may_any_broker_stop());
+}
+
+#[test]
+fn the_next_broker_waits_until_the_restarted_one_is_in_sync() {
+    let mut image = three();
+    assert!(image.may_any_broker_stop());
+    accept(&mut image, take(1, 0));
+    assert_eq!(
+        state(&image),
+        "led by 2 under 1, in sync [1, 2, 3], eligible []"
+    );
+    assert_eq!(image.displaced_leaders().count(), 0);
+    must_stay(&image, 2, "broker 1 is about to stop");
+    restart(&mut image, 1, LostWrites::None);
+    must_stay(&image, 2, "broker 1 is down");
+    unfence(&mut image, 1);
+    let too_few = "partition default/orders/0 would have too few in-sync replicas (minimum 2)";
+    must_stay(&image, 2, too_few);
+    accept(&mut image.clone(), take(1, 0));
+
+    let all = in_sync(&image, 2, &[peer(&image, 1), peer(&image, 3)]);
+    judge(&mut image, 2, all).unwrap();
+    assert!(image.may_any_broker_stop());
+    for command in Operation::ElectPreferredLeaders
+        .plan(&image)
+        .unwrap()
+        .commands
+    {
+        accept(&mut image, command);
+    }
+    assert_eq!(
+        state(&image),
+        "led by 1 under 2, in sync [1, 2, 3], eligible []"
+    );
+    accept(&mut image, take(2, 1));
+}
+
+#[test]
+fn a_token_ends_by_return_expiry_or_fault_and_by_nothing_else() {
+    let mut held = three();
+    accept(&mut held, take(1, 0));
+    create_topic(&mut held, "unrelated", 2, 1);
+    let give_back = |broker| Command::ReturnDisruptionToken {
+        broker: BrokerId(broker),
+    };
+    accept(&mut held, give_back(2));
+    must_stay(&held, 2, "broker 1 is about to stop");
+
+    accept(&mut held.clone(), take(2, DISRUPTION_TOKEN_MS));
+    let mut returned = held.clone();
+    accept(&mut returned, give_back(1));
+    assert!(returned.may_any_broker_stop() && state(&returned).starts_with("led by 1"));
+    fence(&mut held, 3);
+    assert_eq!(held.disruption_token(), None);
+    must_stay(&held, 1, "broker 3 is down");
+}
+
+#[test]
+fn a_topic_that_needs_all_of_its_replicas_blocks_no_restart() {
+    for replicas in 1..=3 {
+        let mut image = cluster(3);
+        let mut topic = create("strict", 1, 3);
+        topic.replication_factor = Some(replicas);
+        topic.config.min_in_sync_replicas = Some(replicas);
+        accept(&mut image, Command::CreateTopic(topic));
+        accept(&mut image, take(1, 0));
+    }
+}
+
+#[test]
+fn a_rack_that_was_set_outlives_a_restart() {
+    let mut image = three();
+    let (broker, rack) = (BrokerId(2), "zone-b".to_owned());
+    accept(&mut image, Command::SetRack { broker, rack });
+    restart(&mut image, 2, LostWrites::None);
+    assert_eq!(image.broker(broker).unwrap().rack, "zone-b");
+}
+
+#[test]
+fn a_scale_in_moves_each_replica_once_or_is_refused_whole() {
+    let mut image = cluster(5);
+    create_topic(&mut image, "orders", 1, 10);
+    let scale_in = |from| Operation::ScaleIn((from..=5).map(BrokerId).collect()).plan(&image);
+    let moves = scale_in(4).unwrap().plan.moves;
+    let mut targets = moves.iter().flat_map(|planned| &planned.after.replicas);
+    assert!(
+        moves.len() == 8 && targets.all(|broker| broker.0 <= 3),
+        "{moves:?}"
+    );
+    assert!(matches!(
+        scale_in(3),
+        Err(Refused::TooFewBrokersLeft { .. })
+    ));
+}
