@@ -65,12 +65,14 @@ spec:
                   x-kubernetes-int-or-string: true
                 description: |-
                   The rest of the broker's configuration: a key such as `limits.connections_max` and its
-                  value, as in the reference of the broker's configuration. Changing it restarts the broker.
+                  value, as in the reference of the broker's configuration. Changing it restarts the brokers.
                 maxProperties: 64
                 type: object
                 x-kubernetes-validations:
                 - message: 'spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself'
                   rule: '!self.exists(k, k in [''data_dir'', ''form'', ''node_name'', ''default_namespace'', ''shutdown_grace'', ''shutdown_delay''] || k.startsWith(''listen.'') || k.startsWith(''internal.''))'
+                - message: 'spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node'
+                  rule: '!self.exists(k, k in [''join'', ''rack''])'
                 - message: 'spec.config cannot set tier.url or tier.credentials_dir: they are made from spec.tier'
                   rule: '!self.exists(k, k in [''tier.url'', ''tier.credentials_dir''])'
                 - message: 'spec.config cannot set what spec.topicDefaults has a field for: partitions, retention, durability, compression, maxMessageBytes, tiering, localRetention'
@@ -116,11 +118,13 @@ spec:
                 type: object
               paused:
                 default: false
-                description: 'Leave everything as it is: the operator changes nothing while this is true. Brokers go on.'
+                description: |-
+                  Stops all changes, a rolling restart included. Brokers go on, and the PodDisruptionBudget
+                  still follows their health.
                 type: boolean
               pod:
                 description: |-
-                  Everything else about the broker's pod. Changing it restarts the broker, all but
+                  Everything else about the broker's pod. Changing it restarts the brokers, all but
                   `serviceAccountAnnotations`.
                 nullable: true
                 properties:
@@ -768,18 +772,27 @@ spec:
                     nullable: true
                     type: array
                 type: object
+              replaceAfterSeconds:
+                description: |-
+                  How long a broker waits for a volume that was bound to a deleted node, in seconds. Then its
+                  claim is deleted and a new broker takes its place, unless it has the last copy of a partition.
+                  Unset: 900.
+                format: int64
+                minimum: 0.0
+                nullable: true
+                type: integer
               replicas:
                 default: 1
-                description: How many brokers. This version runs clusters of one broker.
+                description: |-
+                  How many brokers. Three or more survive the loss of one. Raising it moves partitions to the
+                  new brokers. Lowering it moves all partitions off the last pods, and then deletes these pods
+                  and their claims.
                 format: int32
                 maximum: 100.0
                 minimum: 1.0
                 type: integer
-                x-kubernetes-validations:
-                - message: 'spec.replicas must be 1: this version runs clusters of one broker; replication follows in a later version'
-                  rule: self == 1
               resources:
-                description: CPU and memory of each broker. Changing them restarts the broker.
+                description: CPU and memory of each broker. Changing them restarts the brokers.
                 nullable: true
                 properties:
                   limits:
@@ -1027,7 +1040,7 @@ spec:
                 - message: 'spec.tier.account is required for backend azblob without credentialsSecret: nothing else says whose container it is'
                   rule: self.backend != 'azblob' || has(self.account) || has(self.credentialsSecret)
               topicDefaults:
-                description: What a topic has when its creator says nothing. Changing it restarts the broker.
+                description: What a topic has when its creator says nothing. Changing it restarts the brokers.
                 nullable: true
                 properties:
                   compression:
@@ -1125,7 +1138,7 @@ spec:
               version:
                 description: |-
                   Version of the broker. Unset: the operator's own at the creation of the cluster; it stays
-                  when the operator is upgraded, see `status.version`. Changing it restarts the broker, unless
+                  when the operator is upgraded, see `status.version`. Changing it restarts the brokers, unless
                   `image.reference` says what runs.
                 maxLength: 64
                 minLength: 1
@@ -1141,6 +1154,12 @@ spec:
             properties:
               address:
                 description: Where clients inside of Kubernetes connect, `host:port`.
+                nullable: true
+                type: string
+              balancedOver:
+                description: |-
+                  A digest of the brokers and racks that partitions were last balanced over. The operator
+                  rebalances once when these change.
                 nullable: true
                 type: string
               brokers:
@@ -1165,6 +1184,10 @@ spec:
                       description: UID of the volume claim.
                       nullable: true
                       type: string
+                    node:
+                      description: The node that the pod ran on last.
+                      nullable: true
+                      type: string
                     pod:
                       description: The pod.
                       type: string
@@ -1174,6 +1197,10 @@ spec:
                       type: string
                     version:
                       description: Version of the program that runs.
+                      nullable: true
+                      type: string
+                    zone:
+                      description: The zone of that node, which is the broker's rack. Unset in a cluster of one broker.
                       nullable: true
                       type: string
                   required:

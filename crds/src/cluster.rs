@@ -14,7 +14,9 @@ use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::limits::{CLIENTS_FROM_MAX, CONFIG_KEYS_MAX, PARTITIONS_MAX, TOPIC_NAMESPACES_MAX};
+use crate::limits::{
+    BROKERS_MAX, CLIENTS_FROM_MAX, CONFIG_KEYS_MAX, PARTITIONS_MAX, TOPIC_NAMESPACES_MAX,
+};
 use crate::quantity::{ConfigText, Quantity};
 use crate::settings::{
     AMOUNT_MAX, Compression, DeletionPolicy, Durability, LocalRetention, Retention, SIZE,
@@ -53,14 +55,15 @@ use crate::tier::TierSpec;
 )]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterSpec {
-    /// How many brokers. This version runs clusters of one broker.
+    /// How many brokers. Three or more survive the loss of one. Raising it moves partitions to the
+    /// new brokers. Lowering it moves all partitions off the last pods, and then deletes these pods
+    /// and their claims.
     #[serde(default = "one")]
-    #[schemars(range(min = 1, max = 100))]
-    #[x_kube(validation = Rule::new("self == 1").message("spec.replicas must be 1: this version runs clusters of one broker; replication follows in a later version"))]
+    #[schemars(range(min = 1, max = BROKERS_MAX))]
     pub replicas: i32,
 
     /// Version of the broker. Unset: the operator's own at the creation of the cluster; it stays
-    /// when the operator is upgraded, see `status.version`. Changing it restarts the broker, unless
+    /// when the operator is upgraded, see `status.version`. Changing it restarts the brokers, unless
     /// `image.reference` says what runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(
@@ -74,18 +77,26 @@ pub struct ClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<ImageSpec>,
 
-    /// Leave everything as it is: the operator changes nothing while this is true. Brokers go on.
+    /// How long a broker waits for a volume that was bound to a deleted node, in seconds. Then its
+    /// claim is deleted and a new broker takes its place, unless it has the last copy of a partition.
+    /// Unset: 900.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
+    pub replace_after_seconds: Option<i64>,
+
+    /// Stops all changes, a rolling restart included. Brokers go on, and the PodDisruptionBudget
+    /// still follows their health.
     #[serde(default)]
     pub paused: bool,
 
     /// The disk of each broker.
     pub storage: StorageSpec,
 
-    /// CPU and memory of each broker. Changing them restarts the broker.
+    /// CPU and memory of each broker. Changing them restarts the brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourcesSpec>,
 
-    /// Everything else about the broker's pod. Changing it restarts the broker, all but
+    /// Everything else about the broker's pod. Changing it restarts the brokers, all but
     /// `serviceAccountAnnotations`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodSpec>,
@@ -101,7 +112,7 @@ pub struct ClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceSpec>,
 
-    /// What a topic has when its creator says nothing. Changing it restarts the broker.
+    /// What a topic has when its creator says nothing. Changing it restarts the brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topic_defaults: Option<TopicDefaults>,
 
@@ -112,11 +123,12 @@ pub struct ClusterSpec {
     pub topic_namespaces: Vec<String>,
 
     /// The rest of the broker's configuration: a key such as `limits.connections_max` and its
-    /// value, as in the reference of the broker's configuration. Changing it restarts the broker.
+    /// value, as in the reference of the broker's configuration. Changing it restarts the brokers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX))]
     #[x_kube(
         validation = Rule::new("!self.exists(k, k in ['data_dir', 'form', 'node_name', 'default_namespace', 'shutdown_grace', 'shutdown_delay'] || k.startsWith('listen.') || k.startsWith('internal.'))").message("spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself"),
+        validation = Rule::new("!self.exists(k, k in ['join', 'rack'])").message("spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node"),
         validation = Rule::new("!self.exists(k, k in ['tier.url', 'tier.credentials_dir'])").message("spec.config cannot set tier.url or tier.credentials_dir: they are made from spec.tier"),
         validation = Rule::new("!self.exists(k, k in ['topics.partitions', 'topics.retention_time', 'topics.retention_bytes', 'topics.durability', 'topics.compression', 'topics.message_bytes_max', 'topics.tiering', 'topics.local_retention_time', 'topics.local_retention_bytes'])").message("spec.config cannot set what spec.topicDefaults has a field for: partitions, retention, durability, compression, maxMessageBytes, tiering, localRetention")
     )]
@@ -341,6 +353,10 @@ pub struct ClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pod"]))]
     pub brokers: Vec<BrokerStatus>,
+    /// A digest of the brokers and racks that partitions were last balanced over. The operator
+    /// rebalances once when these change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub balanced_over: Option<String>,
     /// What the brokers find wrong and needs somebody, the worst first, 16 at most. The texts are as
     /// they were when it was found.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -396,6 +412,12 @@ pub struct BrokerStatus {
     /// How large the volume is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capacity: Option<String>,
+    /// The node that the pod ran on last.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
+    /// The zone of that node, which is the broker's rack. Unset in a cluster of one broker.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub zone: Option<String>,
     /// Version of the program that runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,

@@ -54,6 +54,20 @@ pub enum Reason {
     ResizingClaim,
     /// An object of the name exists and belongs to somebody else.
     NameTaken,
+    /// Brokers join or leave.
+    Scaling,
+    /// The remaining brokers cannot take the partitions of those that are to leave.
+    ScaleInRefused,
+    /// A new broker takes the place of one whose volume is lost.
+    Replacing,
+    /// Replicas are being copied or catch up.
+    Replicating,
+    /// Too few brokers are up to elect a leader of the quorum.
+    QuorumLost,
+    /// The brokers' version runs clusters of one broker only.
+    VersionTooOld,
+    /// A pod has to restart, and its claim was deleted.
+    ClaimTerminating,
 
     /// The Cluster that the Topic names does not exist.
     ClusterNotFound,

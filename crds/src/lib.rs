@@ -20,6 +20,7 @@ pub use cluster::{
 pub use conditions::{
     READY, RECONCILING, Reason, STALLED, Verdict, condition, is_ready, ready_reason, set_conditions,
 };
+pub use limits::BROKERS_MAX;
 pub use names::{
     CLUSTER_FINALIZER, FIELD_MANAGER, GROUP, LEASE_SELECTOR, TOPIC_FINALIZER, VERSION,
     internal_secret_name,
@@ -29,7 +30,9 @@ pub use settings::{
     Compression, DeletionPolicy, Durability, LocalRetention, Retention, given_settings,
 };
 pub use tier::{CredentialsSecret, TierBackend, TierSpec, bucket_of};
-pub use topic::{ClusterRef, EffectiveTopic, ProblemPartition, Topic, TopicSpec, TopicStatus};
+pub use topic::{
+    ClusterRef, EffectiveTopic, ProblemPartition, ReplicationPlan, Topic, TopicSpec, TopicStatus,
+};
 
 use kube::CustomResourceExt as _;
 

@@ -1,6 +1,8 @@
 //! Bounds of the schema. The broker has its own; these keep the API server's rule evaluation cheap
 //! and objects small.
 
+/// Brokers of one Cluster. The operator asks each of them at every reconciliation.
+pub const BROKERS_MAX: usize = 100;
 /// Partitions of one topic: the broker's own bound (`TOPIC_PARTITIONS_MAX`).
 pub(crate) const PARTITIONS_MAX: i32 = 10_000;
 /// Settings in a `config` map; the broker has about forty.

@@ -114,8 +114,8 @@ pub struct TopicSpec {
     #[schemars(range(min = 1, max = PARTITIONS_MAX))]
     pub partitions: i32,
 
-    /// How many brokers hold each partition. Unset: the cluster's rule, shown in
-    /// `status.effective`.
+    /// How many brokers hold each partition. Can be changed on a live topic, see `status.plan`.
+    /// Unset: a new topic gets 3, or one for each broker of a smaller cluster, and keeps that number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 15))]
     pub replication_factor: Option<i32>,
@@ -252,6 +252,28 @@ pub struct TopicStatus {
     /// The settings in force, defaults included.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective: Option<EffectiveTopic>,
+    /// A change of the replication factor that is under way or recommended. It is written before
+    /// any data moves, and removed when all replicas are in sync.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub plan: Option<ReplicationPlan>,
+}
+
+/// What a change of the replication factor costs. The figures are those of the time of planning.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ReplicationPlan {
+    /// The replication factor before.
+    pub from: i32,
+    /// The replication factor afterwards.
+    pub to: i32,
+    /// Whether `spec.replicationFactor` asks for it. Otherwise it is a recommendation.
+    pub requested: bool,
+    /// Bytes to copy between brokers. Segments that are only in the tier are not copied.
+    pub bytes: i64,
+    /// Estimated minutes of copying, at an assumed 50 MiB a second.
+    pub minutes: i64,
+    /// What can go wrong during or after the change.
+    pub risk: String,
 }
 
 /// A partition that is not as it should be.

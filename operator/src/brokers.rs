@@ -7,8 +7,11 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _};
+use headwater_core::reason::Reason;
 use headwater_proto::internal::v1 as internal;
 use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
+use headwater_proto::internal::v1::change_members_request::Change;
+use headwater_proto::internal::v1::member_service_client::MemberServiceClient;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use headwater_proto::v1::tier_service_client::TierServiceClient;
@@ -27,6 +30,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
 /// How often a silent connection is asked for a sign of life.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
+/// How long the answer to that may take. Then another broker is asked.
+const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Connections that are kept.
 const CHANNELS_MAX: usize = 256;
 /// Bytes of one answer: the metadata of 10,000 partitions takes less than 1 MiB.
@@ -70,6 +75,13 @@ pub enum BrokerError {
     },
 }
 
+impl BrokerError {
+    /// Whether the broker refuses for this reason.
+    pub(crate) fn is(&self, expected: Reason) -> bool {
+        matches!(self, BrokerError::Refused { reason, .. } if reason == expected.name())
+    }
+}
+
 impl From<Status> for BrokerError {
     fn from(status: Status) -> BrokerError {
         let info = status.get_details_error_info();
@@ -97,6 +109,12 @@ pub trait Brokers: Send + Sync + 'static {
     fn describe(&self, at: &BrokerEndpoint) -> Answer<internal::GetBrokerResponse>;
     /// Forms a cluster. Answers with the broker's id.
     fn form(&self, at: &BrokerEndpoint, cluster: Uuid, storage: String) -> Answer<i32>;
+    /// Has an unformed broker join a cluster.
+    fn join(&self, at: &BrokerEndpoint, request: internal::JoinClusterRequest) -> Answer<()>;
+    /// The brokers of the cluster, as its quorum knows them.
+    fn members(&self, at: &BrokerEndpoint) -> Answer<internal::GetMembersResponse>;
+    /// Asks the quorum for a change of its brokers.
+    fn change_members(&self, at: &BrokerEndpoint, change: Change) -> Answer<()>;
     /// What a broker would say against a configuration file. Empty: it would do.
     fn check_configuration(&self, at: &BrokerEndpoint, yaml: String) -> Answer<Vec<String>>;
     /// A topic by its full name, if there is one.
@@ -177,6 +195,7 @@ impl Tonic {
             .map_err(|error| BrokerError::Unreachable(format!("{address}: {error}")))?
             .connect_timeout(CONNECT_TIMEOUT)
             .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
+            .keep_alive_timeout(KEEPALIVE_TIMEOUT)
             .keep_alive_while_idle(true)
             .connect_lazy();
         channels.insert(address.to_owned(), channel.clone());
@@ -285,6 +304,31 @@ impl Brokers for Tonic {
         self.call(at, async move |connection| {
             let mut client = BrokerServiceClient::new(connection);
             Ok(client.form_cluster(request).await?.into_inner().broker_id)
+        })
+    }
+
+    fn join(&self, at: &BrokerEndpoint, request: internal::JoinClusterRequest) -> Answer<()> {
+        self.call(at, async move |connection| {
+            let mut client = BrokerServiceClient::new(connection);
+            client.join_cluster(request).await.map(drop)
+        })
+    }
+
+    fn members(&self, at: &BrokerEndpoint) -> Answer<internal::GetMembersResponse> {
+        self.call(at, async |connection| {
+            let mut client = MemberServiceClient::new(connection);
+            let answer = client.get_members(internal::GetMembersRequest {}).await?;
+            Ok(answer.into_inner())
+        })
+    }
+
+    fn change_members(&self, at: &BrokerEndpoint, change: Change) -> Answer<()> {
+        let request = internal::ChangeMembersRequest {
+            change: Some(change),
+        };
+        self.call(at, async move |connection| {
+            let mut client = MemberServiceClient::new(connection);
+            client.change_members(request).await.map(drop)
         })
     }
 

@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-use futures::FutureExt as _;
 use headwater_crds::{Cluster, Topic};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::Api;
@@ -61,8 +60,8 @@ pub struct Context {
     pub recorder: Recorder,
     /// Every number of this operator.
     pub metrics: Metrics,
-    /// All Clusters, by namespace. Set when the loop of Topics starts.
-    pub clusters: OnceLock<HashMap<String, Store<Cluster>>>,
+    /// All Clusters, by operated namespace. Each is set once its Clusters were listed.
+    pub clusters: HashMap<String, OnceLock<Store<Cluster>>>,
     /// All Topics. Set when the loop of Topics starts.
     pub topics: OnceLock<Store<Topic>>,
 }
@@ -79,26 +78,27 @@ impl Context {
             controller: "headwater-operator".to_owned(),
             instance: Some(crate::lease::own_identity()),
         };
+        let namespaces = settings.cluster_namespaces.iter().cloned();
         Arc::new(Context {
+            clusters: namespaces
+                .map(|namespace| (namespace, OnceLock::new()))
+                .collect(),
             recorder: Recorder::new(client.clone(), reporter),
             client,
             settings,
             brokers,
             directory: Directory::default(),
             metrics,
-            clusters: OnceLock::new(),
             topics: OnceLock::new(),
         })
     }
 
     /// The Cluster of that name, as last seen.
     pub(crate) fn cluster(&self, namespace: &str, name: &str) -> Declared {
-        if !self.settings.operates(namespace) {
+        let Some(store) = self.clusters.get(namespace) else {
             return Declared::NotOperated;
-        }
-        let store = self.clusters.get().and_then(|stores| stores.get(namespace));
-        // A store is ready once everything was listed.
-        match store.filter(|store| store.wait_until_ready().now_or_never().is_some()) {
+        };
+        match store.get() {
             None => Declared::NotListed,
             Some(store) => match store.get(&ObjectRef::new(name).within(namespace)) {
                 Some(cluster) => Declared::Is(cluster),

@@ -20,8 +20,18 @@ pub(crate) enum Whereabouts {
     NotLooked,
     /// They do not serve and have not served.
     Nowhere,
-    /// A broker serves here, or did when it was last seen: one that restarts comes back.
-    At(BrokerEndpoint),
+    /// Brokers serve here, or did when they were last seen: those that restart come back.
+    At(Vec<BrokerEndpoint>),
+}
+
+impl Whereabouts {
+    /// The broker to ask.
+    pub(crate) fn endpoint(&self) -> Option<&BrokerEndpoint> {
+        match self {
+            Whereabouts::At(brokers) => brokers.first(),
+            Whereabouts::NotLooked | Whereabouts::Nowhere => None,
+        }
+    }
 }
 
 /// Where each cluster's brokers are.
@@ -42,10 +52,10 @@ impl Default for Directory {
 impl Directory {
     /// Says what a look at a cluster has found. That a broker does not serve just now does not
     /// make its place unknown.
-    pub(crate) fn looked(&self, cluster: ClusterKey, serving: Option<BrokerEndpoint>) {
+    pub(crate) fn looked(&self, cluster: ClusterKey, serving: Vec<BrokerEndpoint>) {
         let known = self.lock();
-        let new = match (serving, known.get(&cluster)) {
-            (Some(endpoint), _) => Whereabouts::At(endpoint),
+        let new = match (serving.first(), known.get(&cluster)) {
+            (Some(_), _) => Whereabouts::At(serving),
             (None, None | Some(Whereabouts::NotLooked)) => Whereabouts::Nowhere,
             (None, Some(_)) => return,
         };
@@ -65,7 +75,7 @@ impl Directory {
     ) {
         let old = known.insert(cluster.clone(), new.clone());
         drop(known);
-        if old != Some(new) {
+        if old.is_none_or(|old| old.endpoint() != new.endpoint()) {
             // Nobody listening is nobody to tell.
             drop(self.changes.send(cluster));
         }
@@ -84,7 +94,7 @@ impl Directory {
         self.lock().keys().cloned().collect()
     }
 
-    /// Tells of clusters whose entry has changed.
+    /// Tells of clusters that have another broker to ask.
     pub(crate) fn changes(&self) -> broadcast::Receiver<ClusterKey> {
         self.changes.subscribe()
     }
@@ -111,11 +121,11 @@ mod tests {
         let key = ("a".to_owned(), "demo".to_owned());
         let mut changes = directory.changes();
         assert_eq!(directory.get(&key), Whereabouts::NotLooked);
-        directory.looked(key.clone(), None);
+        directory.looked(key.clone(), Vec::new());
         assert_eq!(directory.get(&key), Whereabouts::Nowhere);
-        directory.looked(key.clone(), Some(at("1")));
-        directory.looked(key.clone(), None);
-        assert_eq!(directory.get(&key), Whereabouts::At(at("1")));
+        directory.looked(key.clone(), vec![at("1")]);
+        directory.looked(key.clone(), Vec::new());
+        assert_eq!(directory.get(&key), Whereabouts::At(vec![at("1")]));
         directory.gone(key.clone());
         assert_eq!(directory.get(&key), Whereabouts::Nowhere);
         // Three changes, and nothing for what said nothing new.

@@ -1,5 +1,6 @@
 //! An API server for tests: answers by a table, and remembers what was asked.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
 
@@ -8,7 +9,7 @@ use http::{Request, Response};
 use kube::client::Body;
 use serde_json::{Value, json};
 
-use crate::brokers::Tonic;
+use crate::brokers::{Answer, BrokerError, Tonic};
 use crate::context::{Context, Settings};
 use crate::metrics::Metrics;
 
@@ -59,37 +60,60 @@ impl Log {
 pub(crate) fn server(objects: Vec<(String, Value)>) -> (kube::Client, Log) {
     let log = Log::default();
     let asked = log.clone();
+    let objects: BTreeMap<String, Value> = objects.into_iter().rev().collect();
+    let client = client(move |(method, path, body)| {
+        let of = path.strip_suffix("/status").unwrap_or(&path);
+        let answer = match (method.as_str(), read(&objects, of)) {
+            ("GET" | "DELETE", found) | (_, found @ (200, _)) => found,
+            _ => (201, body.clone()),
+        };
+        asked.0.lock().unwrap().push((method, path, body));
+        std::future::ready(answer)
+    });
+    (client, log)
+}
+
+/// A client whose requests a function answers, with a status code and a body.
+pub(crate) fn client<F>(answer: impl Fn(Asked) -> F + Clone + Send + 'static) -> kube::Client
+where
+    F: Future<Output = (u16, Value)> + Send,
+{
     let service = tower::service_fn(move |request: Request<Body>| {
-        let (asked, objects) = (asked.clone(), objects.clone());
+        let answer = answer.clone();
         async move {
             let (head, body) = request.into_parts();
             let bytes = body.collect_bytes().await.unwrap_or_default();
             let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
-            let (method, path) = (head.method.to_string(), head.uri.path().to_owned());
-            asked
-                .0
-                .lock()
-                .unwrap()
-                .push((method.clone(), path.clone(), body.clone()));
-            let of = path.strip_suffix("/status").unwrap_or(&path);
-            let found = objects.iter().find(|(known, _)| known == of);
-            let (status, answer) = match (method.as_str(), found) {
-                (_, Some((_, object))) => (200, object.clone()),
-                ("GET" | "DELETE", None) => {
-                    let gone = json!({
-                        "kind": "Status", "apiVersion": "v1", "status": "Failure", "code": 404,
-                        "reason": "NotFound", "message": path,
-                    });
-                    (404, gone)
-                }
-                (_, None) => (201, body),
-            };
-            let response = Response::builder().status(status);
+            let answering = answer((head.method.to_string(), head.uri.path().to_owned(), body));
+            let (status, answer) = answering.await;
             let body = Body::from(answer.to_string().into_bytes());
-            Ok::<_, Infallible>(response.body(body).unwrap())
+            Ok::<_, Infallible>(Response::builder().status(status).body(body).unwrap())
         }
     });
-    (kube::Client::new(service, "headwater"), log)
+    kube::Client::new(service, "headwater")
+}
+
+/// An object by its path, or all pods or claims.
+pub(crate) fn read(objects: &BTreeMap<String, Value>, path: &str) -> (u16, Value) {
+    if path.ends_with("/pods") || path.ends_with("/persistentvolumeclaims") {
+        let below = objects.iter().filter(|(known, _)| known.starts_with(path));
+        let items: Vec<&Value> = below.map(|(_, object)| object).collect();
+        return (200, json!({"metadata": {}, "items": items}));
+    }
+    let gone = || {
+        json!({
+            "kind": "Status", "apiVersion": "v1", "status": "Failure", "code": 404,
+            "reason": "NotFound", "message": path,
+        })
+    };
+    objects
+        .get(path)
+        .map_or_else(|| (404, gone()), |object| (200, object.clone()))
+}
+
+/// The answer of fake brokers to a call that a test does not expect.
+pub(crate) fn unasked<T: Send + 'static>() -> Answer<T> {
+    Box::pin(async { Err(BrokerError::Unreachable("nobody asks that".to_owned())) })
 }
 
 /// A context on such a server.

@@ -1,130 +1,168 @@
-//! Says which Topics to look at again: those whose Cluster resource changed, whose brokers came,
-//! moved or went, or whose topic was changed past the resource. Nothing polls.
+//! Says which resources to look at again: Topics whose Cluster resource, brokers or topic changed, and Clusters whose
+//! brokers or replicas changed. Nothing polls.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::StreamExt as _;
+use futures::channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded};
+use futures::stream::BoxStream;
+use futures::{StreamExt as _, TryStreamExt as _};
 use headwater_crds::{Cluster, Topic};
 use headwater_proto::v1;
 use kube::ResourceExt as _;
 use kube::api::Api;
-use kube::runtime::reflector::{self, ObjectRef, store};
+use kube::runtime::reflector::{ObjectRef, Store, store};
 use kube::runtime::{WatchStreamExt as _, watcher};
-use tokio::sync::{broadcast, mpsc};
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::sync::broadcast;
+use tokio::task::{AbortHandle, JoinSet};
 
 use crate::context::Context;
-use crate::directory::{ClusterKey, Whereabouts};
+use crate::directory::ClusterKey;
 
 /// How long to wait before a broken stream is opened again.
 const REOPEN_AFTER: Duration = Duration::from_secs(1);
 
-/// What of a Cluster counts as a change.
-type Spec = (Option<String>, Option<i64>);
-/// What of a topic counts as a change.
-type Shape = (String, i64, Vec<i32>);
-
-/// Takes the Topics to look at again.
-type Changed = mpsc::UnboundedSender<ObjectRef<Topic>>;
-
-/// Keeps the Cluster resources of every namespace in the context, and sends the Topics of each that
-/// changes. Gives the stores at once; they fill while the tasks run.
-pub(crate) fn clusters(
-    context: &Arc<Context>,
-    changed: &Changed,
-    tasks: &mut JoinSet<()>,
-) -> HashMap<String, store::Store<Cluster>> {
-    let namespaces = context.settings.cluster_namespaces.iter();
-    let follow = |namespace: &String| {
-        let api: Api<Cluster> = Api::namespaced(context.client.clone(), namespace);
-        let (store, writer) = store::store();
-        let (context, changed) = (context.clone(), changed.clone());
-        tasks.spawn(async move {
-            let stream = watcher(api, watcher::Config::default()).default_backoff();
-            let mut events = std::pin::pin!(reflector::reflector(writer, stream));
-            let mut seen: HashMap<ClusterKey, Spec> = HashMap::new();
-            // Of a list under way: what is not in it was deleted while nobody watched.
-            let mut listed: Vec<ClusterKey> = Vec::new();
-            while let Some(event) = events.next().await {
-                // An error is tried again by the stream itself.
-                let Ok(event) = event else { continue };
-                let gone = match event {
-                    watcher::Event::Init => {
-                        listed.clear();
-                        Vec::new()
-                    }
-                    watcher::Event::InitDone => seen
-                        .keys()
-                        .filter(|key| !listed.contains(key))
-                        .cloned()
-                        .collect(),
-                    watcher::Event::Delete(cluster) => vec![key_of(&cluster)],
-                    watcher::Event::InitApply(cluster) | watcher::Event::Apply(cluster) => {
-                        let (key, spec) = (
-                            key_of(&cluster),
-                            (cluster.uid(), cluster.metadata.generation),
-                        );
-                        listed.push(key.clone());
-                        // A status says nothing to Topics that the directory does not say.
-                        if seen.insert(key.clone(), spec.clone()) != Some(spec) {
-                            send(&context, &key, &changed, |_| true);
-                        }
-                        Vec::new()
-                    }
-                };
-                for key in gone {
-                    seen.remove(&key);
-                    context.directory.gone(key.clone());
-                    send(&context, &key, &changed, |_| true);
-                }
-            }
-        });
-        (namespace.clone(), store)
-    };
-    namespaces.map(follow).collect()
+/// The one watch of a namespace's Clusters. It serves both loops, and the loop of Clusters drives it.
+pub(crate) struct Clusters {
+    pub(crate) namespace: String,
+    pub(crate) store: Store<Cluster>,
+    pub(crate) changes: BoxStream<'static, watcher::Result<Cluster>>,
+    /// Clusters whose brokers have news.
+    pub(crate) woken: UnboundedReceiver<ObjectRef<Cluster>>,
 }
 
-/// Sends the Topics whose topic has changed, or whose brokers are elsewhere now.
-pub(crate) async fn brokers(context: Arc<Context>, changed: Changed) {
-    let mut changes = context.directory.changes();
-    let mut followed: HashMap<ClusterKey, JoinHandle<()>> = HashMap::new();
-    loop {
-        let clusters = match changes.recv().await {
-            Ok(cluster) => vec![cluster],
-            Err(broadcast::error::RecvError::Lagged(_)) => context.directory.clusters(),
-            Err(broadcast::error::RecvError::Closed) => break,
+/// Wakes the loops.
+#[derive(Clone)]
+pub(crate) struct Follower {
+    context: Arc<Context>,
+    topics: UnboundedSender<ObjectRef<Topic>>,
+    /// By namespace.
+    clusters: HashMap<String, UnboundedSender<ObjectRef<Cluster>>>,
+}
+
+impl Follower {
+    /// A follower, and the Topics that it wakes.
+    pub(crate) fn new(context: Arc<Context>) -> (Follower, UnboundedReceiver<ObjectRef<Topic>>) {
+        let (topics, woken) = unbounded();
+        let clusters = HashMap::new();
+        (
+            Follower {
+                context,
+                topics,
+                clusters,
+            },
+            woken,
+        )
+    }
+
+    /// Watches the Clusters of a namespace, and wakes the Topics of each that changes.
+    pub(crate) fn watch(&mut self, namespace: &str) -> Clusters {
+        let api: Api<Cluster> = Api::namespaced(self.context.client.clone(), namespace);
+        let (store, writer) = store();
+        let (wake, woken) = unbounded();
+        self.clusters.insert(namespace.to_owned(), wake);
+        let (follower, all, listed) = (self.clone(), store.clone(), namespace.to_owned());
+        // A status says nothing to Topics that the directory does not say.
+        let spec = |cluster: &Arc<Cluster>| {
+            (
+                key_of(cluster),
+                (cluster.uid(), cluster.metadata.generation),
+            )
         };
-        for cluster in clusters {
-            if let Some(old) = followed.remove(&cluster) {
-                old.abort();
+        let mut before = HashMap::new();
+        let events = watcher(api, watcher::Config::default()).reflect(writer);
+        let events = events.inspect_ok(move |event| {
+            if let watcher::Event::InitDone = event {
+                follower.context.clusters[&listed].get_or_init(|| all.clone());
             }
-            send(&context, &cluster, &changed, |_| true);
-            if let Whereabouts::At(_) = context.directory.get(&cluster) {
-                let follow = metadata(context.clone(), cluster.clone(), changed.clone());
-                followed.insert(cluster, tokio::spawn(follow));
+            let now: HashMap<ClusterKey, _> = all.state().iter().map(spec).collect();
+            let keys: HashSet<&ClusterKey> = now.keys().chain(before.keys()).collect();
+            for key in keys
+                .into_iter()
+                .filter(|key| now.get(*key) != before.get(*key))
+            {
+                if !now.contains_key(key) {
+                    follower.context.directory.gone(key.clone());
+                }
+                // What a new list brings is in the store only at its end.
+                follower.wake_cluster(key);
+                follower.wake_topics(key, |_| true);
+            }
+            before = now;
+        });
+        Clusters {
+            namespace: namespace.to_owned(),
+            store,
+            changes: events.applied_objects().boxed(),
+            woken,
+        }
+    }
+
+    /// Follows the metadata of every cluster that the directory tells of.
+    pub(crate) async fn run(self, mut changes: broadcast::Receiver<ClusterKey>) {
+        let mut tasks = JoinSet::new();
+        let mut followed: HashMap<ClusterKey, AbortHandle> = HashMap::new();
+        loop {
+            let clusters = match changes.recv().await {
+                Ok(cluster) => vec![cluster],
+                Err(broadcast::error::RecvError::Lagged(_)) => self.context.directory.clusters(),
+                Err(broadcast::error::RecvError::Closed) => break,
+            };
+            while tasks.try_join_next().is_some() {}
+            for cluster in clusters {
+                self.wake_topics(&cluster, |_| true);
+                let task = tasks.spawn(self.clone().follow_metadata(cluster.clone()));
+                if let Some(old) = followed.insert(cluster, task) {
+                    old.abort();
+                }
             }
         }
     }
-}
 
-/// Follows the metadata of one cluster for as long as its brokers are where they are.
-async fn metadata(context: Arc<Context>, cluster: ClusterKey, changed: Changed) {
-    let mut known: Option<HashMap<String, Shape>> = None;
-    while let Whereabouts::At(endpoint) = context.directory.get(&cluster) {
-        let mut metadata = context.brokers.watch_metadata(&endpoint);
-        while let Some(Ok(now)) = metadata.next().await {
-            let now = shapes(now);
-            // Before the first answer anything may have changed.
-            send(&context, &cluster, &changed, |topic| {
-                let name = topic.full_name();
-                let before = known.as_ref().map(|before| before.get(&name));
-                before != Some(now.get(&name))
-            });
-            known = Some(now);
+    /// Follows the metadata of one cluster for as long as it has brokers.
+    async fn follow_metadata(self, cluster: ClusterKey) {
+        let mut known: Option<HashMap<String, v1::TopicMetadata>> = None;
+        while let Some(endpoint) = self.context.directory.get(&cluster).endpoint() {
+            let mut metadata = self.context.brokers.watch_metadata(endpoint);
+            let mut known_health = None;
+            while let Some(Ok(now)) = metadata.next().await {
+                let health = Some(health(&now));
+                if health != known_health {
+                    known_health = health;
+                    self.wake_cluster(&cluster);
+                }
+                let topics = now.topics.into_iter();
+                let now: HashMap<_, _> = topics.map(|topic| (topic.name.clone(), topic)).collect();
+                // Before the first answer anything may have changed.
+                self.wake_topics(&cluster, |topic| {
+                    let name = topic.full_name();
+                    known.as_ref().map(|before| before.get(&name)) != Some(now.get(&name))
+                });
+                known = Some(now);
+            }
+            // The loop of Clusters finds another broker to ask.
+            if known_health.is_some() {
+                self.wake_cluster(&cluster);
+            }
+            tokio::time::sleep(REOPEN_AFTER).await;
         }
-        tokio::time::sleep(REOPEN_AFTER).await;
+    }
+
+    fn wake_cluster(&self, (namespace, name): &ClusterKey) {
+        if let Some(clusters) = self.clusters.get(namespace) {
+            drop(clusters.unbounded_send(ObjectRef::new(name).within(namespace)));
+        }
+    }
+
+    fn wake_topics(&self, cluster: &ClusterKey, which: impl Fn(&Topic) -> bool) {
+        for topic in self.context.all_topics() {
+            let (namespace, name) = topic.cluster();
+            if namespace == cluster.0 && name == cluster.1 && which(&topic) {
+                // Nobody listening is nobody to tell.
+                drop(self.topics.unbounded_send(ObjectRef::from_obj(&*topic)));
+            }
+        }
     }
 }
 
@@ -132,28 +170,12 @@ fn key_of(cluster: &Cluster) -> ClusterKey {
     (cluster.namespace().unwrap_or_default(), cluster.name_any())
 }
 
-fn shapes(metadata: v1::Metadata) -> HashMap<String, Shape> {
-    let shape = |topic: v1::TopicMetadata| {
-        let leaders = topic.partitions.iter().map(|partition| partition.leader);
-        (
-            topic.name,
-            (topic.topic_id, topic.revision, leaders.collect()),
-        )
-    };
-    metadata.topics.into_iter().map(shape).collect()
-}
-
-fn send(
-    context: &Context,
-    cluster: &ClusterKey,
-    changed: &Changed,
-    which: impl Fn(&Topic) -> bool,
-) {
-    for topic in context.all_topics() {
-        let (namespace, name) = topic.cluster();
-        if namespace == cluster.0 && name == cluster.1 && which(&topic) {
-            // Nobody listening is nobody to tell.
-            drop(changed.send(ObjectRef::from_obj(&*topic)));
-        }
-    }
+/// What of the metadata matters to a Cluster: the state of each broker, and whether all replicas are in sync.
+fn health(metadata: &v1::Metadata) -> (Vec<[i32; 3]>, bool) {
+    let brokers = metadata.brokers.iter();
+    let brokers = brokers.map(|broker| [broker.broker_id, broker.state, broker.duty]);
+    let mut partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
+    let in_sync =
+        partitions.all(|partition| partition.in_sync_replicas.len() == partition.replicas.len());
+    (brokers.collect(), in_sync)
 }

@@ -21,19 +21,21 @@ pub mod lease;
 pub mod metrics;
 pub mod topic;
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
 pub use finalizers::release as release_finalizers;
 use futures::FutureExt as _;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, join, join_all};
 use kube::client::ClientBuilder;
 use tokio::sync::watch;
 
 use crate::args::Args;
 use crate::brokers::Tonic;
 use crate::context::{Context, Settings};
+use crate::follow::Follower;
 use crate::lease::Lease;
 use crate::metrics::{CountRequests, Metrics};
 
@@ -42,11 +44,11 @@ const RECONCILE_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long what was begun may take to end when the operator is told to stop.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Operates until `shutdown` is done or the Lease is lost.
+/// Operates whenever it holds the Lease, until `shutdown` is done. An operator that loses the Lease, as in an outage of the
+/// API server, stops acting and asks for it again.
 ///
 /// # Errors
-/// When the API server cannot be reached at the start, an address cannot be listened on, a loop ends
-/// by itself, or the Lease is lost: another operator may act then, and this one must end.
+/// When there is no configuration for Kubernetes, an address cannot be listened on, or a loop ends by itself.
 // Boxed, or the whole operator would be compiled once more in the program.
 pub fn run(args: Args, shutdown: BoxFuture<'static, ()>) -> BoxFuture<'static, anyhow::Result<()>> {
     Box::pin(hold_lease_and_operate(args, shutdown))
@@ -76,62 +78,89 @@ async fn hold_lease_and_operate(
         &args.lease_name,
         args.identity(),
     );
-    tokio::select! {
-        () = lease.acquire() => {}
-        () = shutdown.clone() => return Ok(()),
-    }
-    metrics.leader.set(1);
-    tracing::info!("holds the lease and operates");
-
-    let (stop, stopped) = watch::channel(false);
     let settings = Settings {
         namespace: args.namespace.clone(),
         cluster_namespaces: args.cluster_namespaces(),
         default_image: args.default_image.clone(),
     };
-    let context = Context::new(
-        client,
-        settings,
-        Arc::new(Tonic::default()),
-        metrics.clone(),
-    );
-    let mut operating = tokio::spawn(operate(context, stopped));
-    let keeping = lease.keep(lease::boot_time);
-    tokio::pin!(keeping);
-    let outcome = tokio::select! {
-        () = shutdown => {
-            stop.send_replace(true);
-            // The lease is kept while what was begun ends.
-            tokio::select! {
-                _ = tokio::time::timeout(STOP_TIMEOUT, &mut operating) => Ok(()),
-                () = &mut keeping => Ok(()),
-            }
+    let brokers = Arc::new(Tonic::default());
+    let outcome = loop {
+        tokio::select! {
+            () = lease.acquire() => {}
+            () = shutdown.clone() => break Ok(()),
         }
-        () = &mut keeping => Err(anyhow::anyhow!(
-            "the lease {} is lost: it could not be renewed in time, or another operator has it",
-            args.lease_name
-        )),
-        ended = &mut operating => Err(anyhow::anyhow!("a loop has ended by itself: {ended:?}")),
+        metrics.leader.set(1);
+        tracing::info!("holds the lease and operates");
+        // Nothing is kept from an earlier term: another operator may have acted since.
+        let context = Context::new(
+            client.clone(),
+            settings.clone(),
+            brokers.clone(),
+            metrics.clone(),
+        );
+        let ended = operate_under(&lease, context, shutdown.clone()).await;
+        metrics.leader.set(0);
+        match ended {
+            ControlFlow::Break(outcome) => break outcome,
+            ControlFlow::Continue(()) => tracing::warn!(
+                lease = args.lease_name,
+                "the lease is lost; waits to take it again"
+            ),
+        }
     };
-    metrics.leader.set(0);
-    operating.abort();
-    if outcome.is_ok() {
-        lease.release().await;
-    }
     server.abort();
     outcome
 }
 
+/// Operates until the Lease is lost (continue) or the process has to end (break).
+async fn operate_under(
+    lease: &Lease,
+    context: Arc<Context>,
+    shutdown: impl Future<Output = ()>,
+) -> ControlFlow<anyhow::Result<()>> {
+    let (stop, stopped) = watch::channel(false);
+    let mut operating = tokio::spawn(operate(context, stopped));
+    let keeping = lease.keep(lease::boot_time);
+    tokio::pin!(keeping);
+    let ended = tokio::select! {
+        () = shutdown => {
+            stop.send_replace(true);
+            // The lease is kept while what was begun ends.
+            tokio::select! {
+                _ = tokio::time::timeout(STOP_TIMEOUT, &mut operating) => {}
+                () = &mut keeping => {}
+            }
+            ControlFlow::Break(Ok(()))
+        }
+        () = &mut keeping => ControlFlow::Continue(()),
+        ended = &mut operating => ControlFlow::Break(Err(anyhow::anyhow!("a loop has ended by itself: {ended:?}"))),
+    };
+    operating.abort();
+    if ended.is_break() {
+        lease.release().await;
+    }
+    ended
+}
+
 async fn operate(context: Arc<Context>, stopped: watch::Receiver<bool>) {
-    let clusters = cluster::run(context.clone(), stopped.clone());
-    let topics = topic::run(context.clone(), stopped.clone());
-    let releasing = async {
+    let (mut follower, woken_topics) = Follower::new(context.clone());
+    let namespaces = context.settings.cluster_namespaces.iter();
+    let watches: Vec<_> = namespaces
+        .map(|namespace| follower.watch(namespace))
+        .collect();
+    let following = follower.run(context.directory.changes());
+    let clusters = watches
+        .into_iter()
+        .map(|watch| cluster::run(context.clone(), watch, stopped.clone()));
+    let clusters = join_all(clusters);
+    let topics = topic::run(context.clone(), woken_topics, stopped.clone());
+    let beside = async {
         tokio::select! {
-            () = finalizers::release_not_operated(&context) => {}
+            _ = join(following, finalizers::release_not_operated(&context)) => {}
             () = until(stopped) => {}
         }
     };
-    futures::join!(clusters, topics, releasing);
+    futures::join!(clusters, topics, beside);
 }
 
 /// Done when the operator is told to stop.

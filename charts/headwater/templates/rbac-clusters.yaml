@@ -9,6 +9,9 @@ metadata:
   labels: {{- include "headwater.labels" (list $ "operator") | nindent 4 }}
 rules:
   - apiGroups: [headwater.dev]
+    resources: [clusters]
+    verbs: [watch]
+  - apiGroups: [headwater.dev]
     resources: [clusters/status]
     verbs: [patch]
   # For owner references that block the deletion of the owner.
@@ -29,14 +32,14 @@ rules:
     verbs: [get, list, watch, create, patch]
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list, watch]
+    verbs: [list, watch]
   # Brokers are restarted by eviction, which disruption budgets can refuse.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
-    verbs: [get, list, watch, patch, delete]
+    verbs: [list, watch, patch, delete]
   # One Secret for each Cluster and the one that its spec.tier names, fetched by their names: others
   # are never listed.
   - apiGroups: [""]

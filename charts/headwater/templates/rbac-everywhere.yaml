@@ -8,7 +8,10 @@ metadata:
   labels: {{- include "headwater.labels" (list . "operator") | nindent 4 }}
 rules:
   - apiGroups: [headwater.dev]
-    resources: [clusters, topics]
+    resources: [clusters]
+    verbs: [get, list, patch]
+  - apiGroups: [headwater.dev]
+    resources: [topics]
     verbs: [get, list, watch, patch]
   - apiGroups: [headwater.dev]
     resources: [topics/status]
@@ -19,6 +22,10 @@ rules:
   # Whether the namespace of a Cluster or Topic is being deleted.
   - apiGroups: [""]
     resources: [namespaces]
+    verbs: [get]
+  # The zone of a broker's node, and whether that node was deleted.
+  - apiGroups: [""]
+    resources: [nodes]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

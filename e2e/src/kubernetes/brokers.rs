@@ -1,9 +1,10 @@
-//! The broker behind a Cluster: its pod and its Secret.
+//! The brokers behind a Cluster: their pods and their Secret.
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::ResourceExt as _;
+use kube::api::ListParams;
 
 use super::{Kubernetes, NAMESPACE, Object};
 
@@ -15,7 +16,19 @@ pub fn uid<K: Object>(object: &K) -> String {
 }
 
 impl Kubernetes {
-    /// The broker's pod, which is there.
+    /// The pods or claims of a Cluster, by name.
+    pub async fn of_cluster<K: Object>(&self, cluster: &str) -> Vec<K> {
+        let labels =
+            format!("app.kubernetes.io/component=broker,app.kubernetes.io/instance={cluster}");
+        let (api, params) = (
+            self.api::<K>(NAMESPACE),
+            ListParams::default().labels(&labels),
+        );
+        let listed = self.ask(async || api.list(&params).await).await;
+        listed.expect("they can be listed").items
+    }
+
+    /// The first broker's pod, which is there.
     pub async fn broker(&self, cluster: &str) -> Pod {
         self.get(NAMESPACE, &format!("{cluster}-0")).await
     }

@@ -5,6 +5,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::commands::{headwater, helm, run};
+use super::settings::content_tag;
 use super::{Kubernetes, NAMESPACE, Ran};
 use crate::program::repository;
 
@@ -62,9 +63,24 @@ impl Kubernetes {
 
     /// Installs or upgrades the chart with more arguments for Helm.
     pub fn upgrade(&self, arguments: &[&str]) -> Ran {
-        let chart = repository().join("charts/headwater");
+        Kubernetes::upgrade_to(repository(), &self.settings.tag, arguments)
+    }
+
+    /// Installs the chart and the image of another checkout, in which `cargo xtask image` has run. The next
+    /// [`Kubernetes::install`] upgrades from it.
+    pub fn install_from(&self, checkout: &Path) {
+        let archive = checkout.join("target/headwater-image.tar");
+        self.load_image(&archive);
+        INSTALLED.store(false, Ordering::Relaxed);
+        Kubernetes::upgrade_to(checkout, &content_tag(&archive), &[]).text();
+        // The tag of the version is this checkout's again.
+        self.load_image(&self.settings.archive);
+    }
+
+    fn upgrade_to(checkout: &Path, tag: &str, arguments: &[&str]) -> Ran {
+        let chart = checkout.join("charts/headwater");
         let chart = chart.to_str().expect("the clone's path is text");
-        let tag = format!("image.tag={}", self.settings.tag);
+        let tag = format!("image.tag={tag}");
         let mut all = vec!["upgrade", "--install", RELEASE, chart, "-n", NAMESPACE];
         all.extend(["--set", &tag, "--wait", "--timeout", HELM_TIMEOUT]);
         all.extend(arguments);

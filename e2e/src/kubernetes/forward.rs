@@ -36,7 +36,17 @@ impl Kubernetes {
 
     /// Forwards to a port of a Service by kubectl; ends with the pod that it has chosen.
     pub async fn kubectl_forward(&self, service: &str, service_port: u16) -> Forward {
-        let port = free_port();
+        self.kubectl_forward_from(free_port(), service, service_port)
+            .await
+    }
+
+    /// The same from a certain port of this machine.
+    pub async fn kubectl_forward_from(
+        &self,
+        port: u16,
+        service: &str,
+        service_port: u16,
+    ) -> Forward {
         let mut command = Command::new("kubectl");
         command.args(["port-forward", "-n", NAMESPACE]).args([
             format!("service/{service}"),

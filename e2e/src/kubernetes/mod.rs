@@ -4,8 +4,8 @@
 //! through a forwarded port. Nothing assumes more of the Kubernetes than a kubeconfig, a default
 //! StorageClass, and the variables that `settings` reads.
 //!
-//! All tests share one Kubernetes and one installed chart, so they take turns: who holds a
-//! [`Kubernetes`] has it for itself.
+//! All tests share one Kubernetes and one installed chart. Tests that keep to their own resources run side by side; the
+//! others take turns.
 
 mod apply;
 mod brokers;
@@ -35,7 +35,7 @@ use kube::api::Api;
 use kube::core::NamespaceResourceScope;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tokio::sync::{Mutex, MutexGuard};
+use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
 
 pub use self::apply::Refusal;
 pub use self::brokers::uid;
@@ -79,11 +79,14 @@ pub struct Kubernetes {
     client: Client,
     settings: &'static Settings,
     since: Instant,
-    _turn: MutexGuard<'static, ()>,
+    _turn: SemaphorePermit<'static>,
 }
 
 /// Whose turn it is. Fair, and not poisoned by a test that fails.
-static TURN: Mutex<()> = Mutex::const_new(());
+static TURNS: Semaphore = Semaphore::const_new(SIDE_BY_SIDE as usize);
+const SIDE_BY_SIDE: u32 = 4;
+/// Held while the chart is installed.
+static PREPARING: Mutex<()> = Mutex::const_new(());
 
 /// How far the preparation of this process is: a failed one is not tried again by every test.
 static PREPARED: AtomicU8 = AtomicU8::new(NOT_YET);
@@ -92,14 +95,24 @@ const BEGUN: u8 = 1;
 const DONE: u8 = 2;
 
 impl Kubernetes {
-    /// Waits for this test's turn, with the chart installed. `None`, and a word about it, if not
+    /// Waits until no other test runs, with the chart installed. `None`, and a word about it, if not
     /// everything may run; `needs` is what the test needs besides.
     pub async fn start(needs: &str) -> Option<Kubernetes> {
+        Kubernetes::take(SIDE_BY_SIDE, needs).await
+    }
+
+    /// The same for a test that runs beside others: it leaves the operator, the chart and their resources alone.
+    pub async fn share(needs: &str) -> Option<Kubernetes> {
+        Kubernetes::take(1, needs).await
+    }
+
+    async fn take(turns: u32, needs: &str) -> Option<Kubernetes> {
         let all = " on a Kubernetes, kubectl, helm, and an image made by `cargo xtask image`";
         if !everything(&format!("{all}{needs}")) {
             return None;
         }
-        let turn = TURN.lock().await;
+        let turn = TURNS.acquire_many(turns).await.expect("it is never closed");
+        let _preparing = PREPARING.lock().await;
         // Another test may have installed it already, which is as well.
         let _ = rustls::crypto::ring::default_provider().install_default();
         // A client belongs to the runtime that made it, so each test has its own.

@@ -45,8 +45,8 @@ impl Kubernetes {
         }
     }
 
-    /// Takes the Lease away from the operator, which then ends by itself without finishing what it
-    /// does. Its next process has to wait until the Lease is free.
+    /// Takes the Lease away from the operator, which then stops without finishing what it does.
+    /// It has to wait until the Lease is free.
     pub async fn depose_operator(&self) {
         let somebody = json!({"spec": {
             "holderIdentity": "somebody-who-does-nothing",

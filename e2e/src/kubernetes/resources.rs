@@ -42,11 +42,12 @@ impl Kubernetes {
 
     /// Deletes a Cluster with all it had, and does not wait: no name is used twice.
     pub async fn discard_cluster(&self, name: &str) {
-        let claim = format!("data-{name}-0");
         let secret = headwater_crds::internal_secret_name(name);
         self.delete::<Cluster>(NAMESPACE, name).await;
-        self.delete::<PersistentVolumeClaim>(NAMESPACE, &claim)
-            .await;
+        for claim in self.of_cluster::<PersistentVolumeClaim>(name).await {
+            self.delete::<PersistentVolumeClaim>(NAMESPACE, &claim.name_any())
+                .await;
+        }
         self.delete::<Secret>(NAMESPACE, &secret).await;
     }
 

@@ -53,7 +53,7 @@ pub(super) fn set(variable: &str) -> Option<String> {
 }
 
 /// The tag that says what is in an archive, and not only its version.
-fn content_tag(archive: &Path) -> String {
+pub(super) fn content_tag(archive: &Path) -> String {
     let mut tar = Command::new("tar");
     tar.arg("-xOf").arg(archive).arg("manifest.json");
     let output = tar.output().expect("tar runs");

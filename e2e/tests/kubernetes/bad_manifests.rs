@@ -18,9 +18,14 @@ use Said::{Refused, Reported};
 
 const CLUSTERS: &[(&str, &str, Said)] = &[
     (
-        "three-brokers",
-        "{replicas: 3, storage: {size: 1Gi}}",
-        Refused("spec.replicas must be 1"),
+        "many-brokers",
+        "{replicas: 101, storage: {size: 1Gi}}",
+        Refused("spec.replicas in body should be less than or equal to 100"),
+    ),
+    (
+        "own-rack",
+        "{replicas: 3, storage: {size: 1Gi}, config: {rack: a}}",
+        Refused("spec.config cannot set join or rack"),
     ),
     ("no-disk", "{}", Refused("spec.storage: Required value")),
     (
@@ -166,7 +171,7 @@ const TOPICS: &[(&str, &str, Said)] = &[
 
 #[tokio::test(flavor = "multi_thread")]
 async fn bad_clusters_are_refused_or_say_what_to_change() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     // All at once, for each takes a while to fail.
@@ -190,7 +195,7 @@ async fn bad_clusters_are_refused_or_say_what_to_change() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn bad_topics_are_refused_or_say_what_to_change() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     kube.shared().await;
@@ -231,7 +236,7 @@ fn expect(name: &str, applied: Result<(), Refusal>, said: &Said) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_bad_topic_is_good_again_when_it_is_corrected() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     kube.shared().await;
@@ -263,7 +268,7 @@ async fn a_bad_topic_is_good_again_when_it_is_corrected() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_recovers_from_every_bad_change_by_a_good_one() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     let good = "{storage: {size: 1Gi}}";

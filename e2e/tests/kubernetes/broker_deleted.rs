@@ -12,7 +12,7 @@ const PARTITIONS: u32 = 3;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     kube.start_cluster("deleted", "{storage: {size: 1Gi}}")

@@ -39,7 +39,7 @@ fn full(name: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     let spec = "{storage: {size: 1Gi}}";
@@ -76,7 +76,7 @@ async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_with_policy_delete_leaves_neither_claim_nor_secret() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     let spec = "{storage: {size: 1Gi}, deletionPolicy: Delete}";
@@ -96,7 +96,7 @@ async fn a_cluster_with_policy_delete_leaves_neither_claim_nor_secret() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     let history = start(&kube, "changed", "{storage: {size: 1Gi}}").await;
@@ -147,7 +147,7 @@ async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_paused_cluster_goes_on_unchanged_until_it_is_paused_no_more() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     kube.start_cluster("paused", "{storage: {size: 1Gi}}").await;
@@ -174,7 +174,7 @@ async fn a_paused_cluster_goes_on_unchanged_until_it_is_paused_no_more() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     kube.storage_class("e2e-grows", Growth::Allowed).await;
@@ -248,7 +248,7 @@ async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_on() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     kube.storage_class("e2e-fixed", Growth::Refused).await;
@@ -290,7 +290,7 @@ async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_o
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_disk_that_was_lost_is_said_to_be_lost_and_never_a_new_cluster() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     start(&kube, "lost", "{storage: {size: 1Gi}}").await;

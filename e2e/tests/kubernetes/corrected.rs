@@ -16,7 +16,7 @@ fn mistyped(secret: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_was_never_applied_is_corrected_by_another_apply() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     let apply = async |spec: &str| {

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
+use futures::StreamExt as _;
 use headwater_crds::Topic;
-use headwater_e2e::kubernetes::{Counters, Judged as _, Kubernetes, NAMESPACE, SHARED, topic};
-use kube::api::ListParams;
+use headwater_e2e::kubernetes::{Counters, Kubernetes, NAMESPACE, SHARED, topic};
 
 const TOPICS: usize = 200;
 /// How long nothing is done.
@@ -24,7 +24,7 @@ async fn the_operator_is_small_quick_and_silent_when_nothing_changes() {
     quiet(&kube).await;
     let idle_bytes = kube.operator_memory_bytes().await;
     let before = kube.counters().await;
-    let (applied, ready) = many_topics(&kube).await;
+    let (applied, ready) = many_topics(&kube, SHARED, TOPICS).await;
     quiet(&kube).await;
     let after = kube.counters().await;
     let busy_bytes = kube.operator_memory_bytes().await;
@@ -97,39 +97,30 @@ async fn the_operator_is_small_quick_and_silent_when_nothing_changes() {
 }
 
 /// Applies many Topics; how long the applying took, and how long until all were ready.
-async fn many_topics(kube: &Kubernetes) -> (Duration, Duration) {
-    let spec = format!("{{clusterRef: {{name: {SHARED}}}}}");
+pub(crate) async fn many_topics(
+    kube: &Kubernetes,
+    cluster: &str,
+    count: usize,
+) -> (Duration, Duration) {
+    let spec = format!("{{clusterRef: {{name: {cluster}}}}}");
     let start = Instant::now();
     let one = async |number: usize| {
         let yaml = topic(&format!("many-{number}"), &spec);
         kube.apply(NAMESPACE, &yaml).await.unwrap();
     };
-    futures::future::join_all((0..TOPICS).map(one)).await;
+    futures::stream::iter(0..count)
+        .for_each_concurrent(TOPICS, one)
+        .await;
     let applied = start.elapsed();
-    kube.eventually("all Topics are ready", async || {
-        let ready = many(kube)
-            .await
-            .iter()
-            .filter(|topic| topic.is_ready())
-            .count();
-        (ready == TOPICS).then_some(())
-    })
-    .await;
+    for number in 0..count {
+        kube.ready::<Topic>(NAMESPACE, &format!("many-{number}"))
+            .await;
+    }
     (applied, start.elapsed())
 }
 
-async fn many(kube: &Kubernetes) -> Vec<Topic> {
-    let listed = kube
-        .api::<Topic>(NAMESPACE)
-        .list(&ListParams::default())
-        .await;
-    let mut topics = listed.unwrap().items;
-    topics.retain(|topic| topic.metadata.name.as_deref().unwrap().starts_with("many-"));
-    topics
-}
-
 /// Waits until the operator has written nothing for a while.
-async fn quiet(kube: &Kubernetes) {
+pub(crate) async fn quiet(kube: &Kubernetes) {
     let mut written = kube.counters().await.writes();
     let mut since = Instant::now();
     let start = since;

@@ -1,6 +1,6 @@
 //! The promises about Kubernetes, held against a real one: API server, kubelet and containers.
 //!
-//! They run with `HEADWATER_E2E=1` on whatever `KUBECONFIG` names, in turns, and share one installed
+//! They run with `HEADWATER_E2E=1` on whatever `KUBECONFIG` names, and share one installed
 //! chart. What was measured is printed.
 #![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
 
@@ -11,10 +11,13 @@ mod command_line;
 mod corrected;
 mod figures;
 mod first_path;
+mod long;
 mod more_namespaces;
-mod operator_and_api;
+mod operator_ends;
 mod order_shop;
 mod rights;
+mod several;
+mod three_brokers;
 mod tier;
 mod topics;
 mod uninstall;

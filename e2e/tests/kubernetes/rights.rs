@@ -23,19 +23,16 @@ type Right = (
 const MAY: &[Right] = &[
     ("get list watch patch", "topics", "headwater.dev", ALL),
     ("patch", "topics/status", "headwater.dev", ALL),
-    ("get list watch patch", "clusters", "headwater.dev", ALL),
+    ("get list patch", "clusters", "headwater.dev", ALL),
+    ("watch", "clusters", "headwater.dev", OWN),
+    ("get", "nodes", "", ALL),
     ("patch", "clusters/status", "headwater.dev", OWN),
     ("get create patch delete", "statefulsets", "apps", OWN),
     ("get list watch create patch", "services", "", OWN),
     ("get list watch create patch", "configmaps", "", OWN),
-    ("get list watch", "pods", "", OWN),
+    ("list watch", "pods", "", OWN),
     ("create", "pods/eviction", "", OWN),
-    (
-        "get list watch patch delete",
-        "persistentvolumeclaims",
-        "",
-        OWN,
-    ),
+    ("list watch patch delete", "persistentvolumeclaims", "", OWN),
     ("get create patch delete", "secrets", "", OWN),
     ("get create update", "leases", "coordination.k8s.io", OWN),
     ("create patch", "events", "events.k8s.io", ALL),
@@ -60,14 +57,14 @@ const MAY_NOT: &[Right] = &[
     ),
     ("patch", "clusters/status", "headwater.dev", OTHER),
     // Brokers are restarted by eviction and by nothing else.
-    ("create patch update delete", "pods", "", OWN),
+    ("get create patch update delete", "pods", "", OWN),
     ("create", "pods/exec", "", OWN),
     ("create", "pods/portforward", "", OWN),
     ("get", "pods/log", "", OWN),
     ("get list watch", "pods", "", OTHER),
     ("create", "pods/eviction", "", OTHER),
     // Claims are made by the StatefulSet's controller.
-    ("create", "persistentvolumeclaims", "", OWN),
+    ("get create", "persistentvolumeclaims", "", OWN),
     ("get list patch delete", "persistentvolumeclaims", "", OTHER),
     (
         "get list create patch delete",
@@ -77,7 +74,7 @@ const MAY_NOT: &[Right] = &[
     ),
     ("get list create patch delete", "configmaps", "", OTHER),
     ("get create update", "leases", "coordination.k8s.io", OTHER),
-    ("get list watch patch", "nodes", "", ALL),
+    ("list watch patch", "nodes", "", ALL),
     ("list watch patch delete", "namespaces", "", ALL),
     ("get list create patch", "persistentvolumes", "", ALL),
     ("create patch", "roles", "rbac.authorization.k8s.io", OWN),
@@ -99,7 +96,7 @@ const MAY_NOT: &[Right] = &[
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_operator_may_do_what_it_needs_and_nothing_else() {
-    let Some(kube) = Kubernetes::start("").await else {
+    let Some(kube) = Kubernetes::share("").await else {
         return;
     };
     let mut wrong = Vec::new();

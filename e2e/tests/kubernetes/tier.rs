@@ -16,7 +16,7 @@ const PARTITIONS: u32 = 2;
 const RECORDS: u32 = 20_000;
 const SEGMENT_BYTES: i64 = 64 << 10;
 /// Small segments, and no waiting.
-const QUICK: &str = "topicDefaults: {maxMessageBytes: 64Ki}, config: {topics.segment_bytes: 64KiB, tier.commit_interval: 250ms, \
+pub(crate) const QUICK: &str = "topicDefaults: {maxMessageBytes: 64Ki}, config: {topics.segment_bytes: 64KiB, tier.commit_interval: 250ms, \
                      storage.retention_check_interval: 200ms}";
 
 #[tokio::test(flavor = "multi_thread")]

@@ -20,7 +20,7 @@ struct Bench {
 
 impl Bench {
     async fn start() -> Option<Bench> {
-        let kube = Kubernetes::start("").await?;
+        let kube = Kubernetes::share("").await?;
         kube.shared().await;
         let forward = kube.forward(SHARED).await;
         let client = forward.client().await;

@@ -2,13 +2,18 @@
 //! against what there is, and not against what it asked for before: what was never applied can be corrected.
 
 use headwater_crds::Cluster;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
 
 use super::dereference::Found;
 
 /// What a Cluster asks for in the place of something that stays, and how to correct it.
 pub(super) fn contradiction(cluster: &Cluster, found: &Found) -> Option<String> {
-    another_bucket(cluster, found).or_else(|| another_class(cluster, found))
+    another_bucket(cluster, found).or_else(|| {
+        found
+            .claims()
+            .find_map(|claim| another_class(cluster, claim))
+    })
 }
 
 fn another_bucket(cluster: &Cluster, found: &Found) -> Option<String> {
@@ -29,9 +34,8 @@ fn another_bucket(cluster: &Cluster, found: &Found) -> Option<String> {
     ))
 }
 
-fn another_class(cluster: &Cluster, found: &Found) -> Option<String> {
+fn another_class(cluster: &Cluster, claim: &PersistentVolumeClaim) -> Option<String> {
     let asked = cluster.spec.storage.class_name.as_ref()?;
-    let claim = found.claim.as_ref()?;
     let spec = claim.spec.as_ref()?;
     // Without a volume there is nothing to keep.
     spec.volume_name.as_ref()?;

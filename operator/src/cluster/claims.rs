@@ -42,16 +42,9 @@ pub(super) enum Step {
 }
 
 /// Compares a claim with the size that is asked for. `template` is the size that was asked for before.
-pub(super) fn plan(
-    claim: Option<&PersistentVolumeClaim>,
-    template: Option<&str>,
-    wanted: &str,
-) -> Step {
-    let Some((requested, status)) = claim.and_then(|claim| {
-        let resources = claim.spec.as_ref()?.resources.as_ref()?;
-        let requested = resources.requests.as_ref()?.get("storage")?;
-        Some((requested.0.clone(), claim.status.as_ref()?))
-    }) else {
+pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, wanted: &str) -> Step {
+    let requested = claim.spec.as_ref().and_then(requested).map(str::to_owned);
+    let Some((requested, status)) = requested.zip(claim.status.as_ref()) else {
         return Step::Nothing;
     };
     let Some(capacity) = capacity(status) else {
@@ -117,7 +110,11 @@ pub(super) fn is_vacant(claim: &PersistentVolumeClaim) -> bool {
 
 /// The size that a StatefulSet's template asks for.
 pub(super) fn template_size(set: &StatefulSet) -> Option<&str> {
-    let resources = template(set)?.resources.as_ref()?;
+    requested(template(set)?)
+}
+
+fn requested(claim: &PersistentVolumeClaimSpec) -> Option<&str> {
+    let resources = claim.resources.as_ref()?;
     let size = resources.requests.as_ref()?.get("storage")?;
     Some(&size.0)
 }

@@ -1,29 +1,26 @@
 //! Applies what the resource asks, in the order in which it is safe: disk, configuration, children,
-//! restart, identity. Decisions are made in the pure files beside it.
+//! broken pods, identity, members, restarts. Decisions are made in the pure files beside it.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::Secret;
-use kube::ResourceExt as _;
-use kube::api::{Api, DeleteParams, Patch, PatchParams, PostParams};
-use rand::RngCore as _;
-use serde_json::json;
-use uuid::Uuid;
 
 use super::dereference::{Found, InternalSecret};
-use super::disk::{self, Disk};
+use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
-use super::{Error, build, claims, fields, identity, observe, restart, status};
-use crate::apply::{self, Ensured};
+use super::{Error, build, children, disk, disruption, fields, form, members, observe, scale};
+use crate::apply;
 use crate::brokers::BrokerError;
 use crate::context::Context;
-use crate::events;
 
 /// What a reconciliation came to.
 pub(super) struct Outcome {
     pub(super) verdict: Verdict,
+    /// The reason before the disks had their say: it tells whether an eviction is under way.
+    restart_reason: Reason,
     /// What runs from now on while the resource says nothing; none: as before.
     pub(super) pinned: Option<Pinned>,
+    /// The brokers that partitions were just spread over.
+    pub(super) balanced_over: Option<String>,
 }
 
 /// What runs until the resource asks for something else.
@@ -33,11 +30,13 @@ pub(super) struct Pinned {
 }
 
 impl Outcome {
-    /// Nothing was applied.
-    pub(super) fn refused(verdict: Verdict) -> Outcome {
+    /// A verdict, and no other news for the status.
+    pub(super) fn of(verdict: Verdict) -> Outcome {
         Outcome {
+            restart_reason: verdict.reason(),
             verdict,
             pinned: None,
+            balanced_over: None,
         }
     }
 }
@@ -48,40 +47,96 @@ pub(super) async fn converge(
     cluster: &Cluster,
     found: &Found,
 ) -> Result<Outcome, Error> {
+    let mut outcome = apply_spec(context, cluster, found).await?;
+    // Node drains need a true budget even while the spec is paused or wrong.
+    if let Some(verdict) =
+        disruption::guard(context, cluster, found, outcome.restart_reason).await?
+    {
+        outcome.verdict = verdict;
+    }
+    Ok(outcome)
+}
+
+async fn apply_spec(context: &Context, cluster: &Cluster, found: &Found) -> Result<Outcome, Error> {
     if cluster.spec.paused {
-        return Ok(Outcome::refused(validate::paused()));
+        return Ok(Outcome::of(validate::paused()));
     }
     let disk = disk::resize(context, cluster, found).await?;
     let valid = match validate::validate(cluster, found, &context.settings) {
         Ok(valid) => valid,
-        Err(verdict) => return Ok(Outcome::refused(disk.judge(verdict))),
+        Err(verdict) => return Ok(Outcome::of(disk.judge(verdict))),
     };
     if let Some(verdict) = refused_configuration(context, cluster, &valid, found).await {
-        return Ok(Outcome::refused(disk.judge(verdict)));
+        return Ok(Outcome::of(disk.judge(verdict)));
     }
     let secret = match &found.secret {
         Some(secret) => secret.clone(),
-        None => create_secret(context, &valid).await?,
+        None => form::create_secret(context, &valid).await?,
     };
-    let set = match children(context, cluster, &valid, found, &disk).await? {
+    scale::release_claims(context, cluster, found).await?;
+    let set = match children::ensure_all(context, cluster, &valid, found, &disk).await? {
         Ok(set) => set,
-        Err(verdict) => return Ok(Outcome::refused(verdict)),
+        Err(verdict) => return Ok(Outcome::of(verdict)),
     };
-    let verdict = match restarted(context, cluster, &set, found).await? {
-        Some(verdict) => verdict,
-        None => match identified(context, cluster, &secret, found).await? {
-            Some(verdict) => verdict,
-            None => observe::obstacle(found).unwrap_or_else(|| serves(found)),
-        },
-    };
-    let pins = pins(cluster, &verdict);
+    let outcome = operate(context, cluster, &set, &secret, found).await?;
     Ok(Outcome {
-        verdict: disk.judge(verdict),
-        pinned: pins.then(|| Pinned {
-            image: valid.image.clone(),
-            version: valid.version.clone(),
+        pinned: pins(cluster, &outcome.verdict).then_some(Pinned {
+            image: valid.image,
+            version: valid.version,
         }),
+        verdict: disk.judge(outcome.verdict),
+        ..outcome
     })
+}
+
+/// Makes one cluster of the pods, and keeps them up to date.
+async fn operate(
+    context: &Context,
+    cluster: &Cluster,
+    set: &StatefulSet,
+    secret: &InternalSecret,
+    found: &Found,
+) -> Result<Outcome, Error> {
+    let slots = restart::slots_of(set, found);
+    let restart = restart::plan(set, found);
+    let evict = async |eviction| disruption::evict(context, cluster, found, eviction).await;
+    if let Step::Evict(eviction) = &restart
+        && eviction.token_for.is_none()
+    {
+        return Ok(Outcome::of(evict(eviction).await?));
+    }
+    if let Some(verdict) = form::identified(context, cluster, secret, slots).await? {
+        return Ok(Outcome::of(verdict));
+    }
+    let scaled = scale::scale(context, cluster, found).await?;
+    let verdict = match (scaled.taken, &restart) {
+        (Some(taken), _) => taken,
+        (None, Step::Evict(eviction)) => evict(eviction).await?,
+        (None, Step::Hold(verdict)) => verdict.clone(),
+        (None, Step::Nothing) => scaled
+            .refused
+            .or_else(|| observe::worst_obstacle(slots).map(|obstacle| with_quorum(obstacle, found)))
+            .or_else(|| members::progress(cluster, found))
+            .unwrap_or_else(|| serves(found)),
+    };
+    Ok(Outcome {
+        balanced_over: scaled.balanced_over,
+        ..Outcome::of(verdict)
+    })
+}
+
+/// Says so if the pods that are not ready have taken the quorum with them.
+fn with_quorum(obstacle: Verdict, found: &Found) -> Verdict {
+    if found.quorum.is_some() || found.serving.is_empty() || found.is_too_old() {
+        return obstacle;
+    }
+    Verdict::Reconciling {
+        reason: Reason::QuorumLost,
+        message: format!(
+            "the quorum has no leader until most voters are up with their own volumes; {}",
+            obstacle.message()
+        ),
+    }
 }
 
 /// Whether what was applied is what shall run while nothing is said: what the resource says counts
@@ -97,7 +152,11 @@ pub(super) fn pins(cluster: &Cluster, verdict: &Verdict) -> bool {
 }
 
 fn serves(found: &Found) -> Verdict {
-    let broker = found.broker.as_ref();
+    let brokers = match found.serving.len() {
+        1 => "1 broker serves".to_owned(),
+        count => format!("{count} brokers serve"),
+    };
+    let broker = found.brokers().next();
     let id = broker
         .map(|broker| broker.cluster_id.as_str())
         .unwrap_or_default();
@@ -105,7 +164,7 @@ fn serves(found: &Found) -> Verdict {
         .map(|broker| broker.version.as_str())
         .unwrap_or_default();
     Verdict::Ready {
-        message: format!("1 broker serves, version {version}, cluster {id}"),
+        message: format!("{brokers}, version {version}, cluster {id}"),
     }
 }
 
@@ -122,7 +181,12 @@ async fn refused_configuration(
     if same_file && memory.is_some_and(|(is, shall)| apply::is_same_amount(is, shall)) {
         return None;
     }
-    let endpoint = found.endpoint.as_ref().filter(|_| found.broker.is_some())?;
+    let endpoint = found
+        .slots
+        .iter()
+        .find(|slot| slot.broker.is_some())?
+        .endpoint
+        .as_ref()?;
     let checked = context
         .brokers
         .check_configuration(endpoint, valid.configuration_with_memory());
@@ -147,235 +211,4 @@ async fn refused_configuration(
             fields::of_settings(&problems.join("; "), &cluster.spec.config)
         ),
     })
-}
-
-async fn create_secret(context: &Context, valid: &ValidCluster) -> Result<InternalSecret, Error> {
-    let mut bytes = [0; 32];
-    rand::rng().fill_bytes(&mut bytes);
-    let secret: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-    let object = build::internal_secret(&valid.name, &valid.namespace, &secret);
-    let api: Api<Secret> = Api::namespaced(context.client.clone(), &valid.namespace);
-    // Created, never applied: if one is there by now, it wins.
-    let created = api.create(&PostParams::default(), &object).await?;
-    Ok(InternalSecret {
-        version: created.resource_version(),
-        secret,
-        ..InternalSecret::default()
-    })
-}
-
-/// Applies every child. A verdict instead of the StatefulSet says what is in the way.
-async fn children(
-    context: &Context,
-    cluster: &Cluster,
-    valid: &ValidCluster,
-    found: &Found,
-    disk: &Disk,
-) -> Result<Result<StatefulSet, Verdict>, Error> {
-    for child in build::around_the_pod(cluster, valid)? {
-        if let Err(verdict) = ensure(context, cluster, &child).await? {
-            return Ok(Err(verdict));
-        }
-    }
-    let replacing = Verdict::Reconciling {
-        reason: Reason::ResizingClaim,
-        message: "the StatefulSet is replaced for the changed storage; the pod goes on".to_owned(),
-    };
-    if let Some(set) = &found.stateful_set
-        && claims::is_another_template(
-            set,
-            &disk.template,
-            cluster.spec.storage.class_name.as_deref(),
-        )
-        && apply::whose(set, cluster) == apply::Whose::Ours
-    {
-        let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &valid.namespace);
-        if set.metadata.deletion_timestamp.is_none() {
-            let orphan = DeleteParams::orphan().preconditions(apply::uid_of(set));
-            api.delete(&valid.name, &orphan).await?;
-        }
-        if let Some(claim) = found
-            .claim
-            .as_ref()
-            .filter(|claim| claims::is_vacant(claim))
-        {
-            disk::discard_vacant(context, cluster, claim).await?;
-        }
-        return Ok(Err(replacing));
-    }
-    let set = build::stateful_set(cluster, valid, &disk.template);
-    Ok(
-        match ensure(context, cluster, &serde_json::to_value(set)?).await? {
-            Ok(object) => Ok(object.try_parse().map_err(|error| {
-                kube::Error::Service(format!("the StatefulSet cannot be read: {error}").into())
-            })?),
-            Err(verdict) => Err(verdict),
-        },
-    )
-}
-
-/// One child, or why it cannot be.
-async fn ensure(
-    context: &Context,
-    cluster: &Cluster,
-    child: &serde_json::Value,
-) -> Result<Result<kube::api::DynamicObject, Verdict>, Error> {
-    Ok(
-        match apply::ensure(&context.client, cluster, child).await? {
-            Ensured::Is(object) => Ok(*object),
-            Ensured::Taken { kind, name } => Err(Verdict::Stalled {
-                reason: Reason::NameTaken,
-                message: format!(
-                    "{kind} {name} exists and is not this operator's; remove it, or declare the Cluster \
-                 under another name"
-                ),
-            }),
-            Ensured::Leaving { kind, name } => Err(Verdict::Reconciling {
-                reason: Reason::Applying,
-                message: format!("waits for {kind} {name} of the former Cluster to go"),
-            }),
-        },
-    )
-}
-
-/// Replaces the pod if it was made from an older template. A verdict says that this is under way.
-async fn restarted(
-    context: &Context,
-    cluster: &Cluster,
-    set: &StatefulSet,
-    found: &Found,
-) -> Result<Option<Verdict>, Error> {
-    let (name, uid) = match restart::plan(set, found.pod.as_ref()) {
-        restart::Step::Nothing => return Ok(None),
-        restart::Step::Wait => {
-            return Ok(Some(Verdict::Reconciling {
-                reason: Reason::Applying,
-                message: "waits for the StatefulSet's controller".to_owned(),
-            }));
-        }
-        restart::Step::Evict { pod, uid } => (pod, uid),
-    };
-    let namespace = cluster.namespace().unwrap_or_default();
-    let restarting = |message| Verdict::Reconciling {
-        reason: Reason::Restarting,
-        message,
-    };
-    match apply::evict(&context.client, &namespace, &name, &uid).await {
-        Ok(()) => {
-            let change = restart::change(set, found.pod.as_ref());
-            let note = format!("pod {name} is evicted and made again for {change}");
-            events::normal(context, cluster, "BrokerRestarting", note.clone()).await;
-            Ok(Some(restarting(note)))
-        }
-        // Another pod by now: the next look tells.
-        Err(kube::Error::Api(refusal)) if matches!(refusal.code, 404 | 409) => {
-            Ok(Some(restarting(format!("pod {name} is being replaced"))))
-        }
-        // 500: more than one disruption budget covers the pod.
-        Err(kube::Error::Api(refusal)) if matches!(refusal.code, 429 | 500) => {
-            Ok(Some(Verdict::Reconciling {
-                reason: Reason::EvictionRefused,
-                message: format!(
-                    "pod {name} must be made again for a change, and its eviction is refused: {}; the \
-                 operator tries again, and `kubectl get poddisruptionbudgets` shows who refuses",
-                    refusal.message
-                ),
-            }))
-        }
-        Err(error) => Err(error.into()),
-    }
-}
-
-/// Brings Secret and disk to the same cluster. A verdict says that they are not, or not yet.
-async fn identified(
-    context: &Context,
-    cluster: &Cluster,
-    secret: &InternalSecret,
-    found: &Found,
-) -> Result<Option<Verdict>, Error> {
-    let (Some(broker), Some(endpoint)) = (&found.broker, &found.endpoint) else {
-        return Ok(None);
-    };
-    let name = cluster.name_any();
-    let claim = build::claim_name(&name);
-    let mut version = secret.version.clone();
-    let step = identity::plan(&name, &claim, secret, broker);
-    let step = match step {
-        identity::Step::Choose => {
-            let cluster_id = Uuid::new_v4().to_string();
-            let chosen = json!({"clusterId": cluster_id});
-            version = remember(context, cluster, version, chosen).await?;
-            identity::Step::Form {
-                cluster_id,
-                storage_id: broker.storage_id.clone(),
-            }
-        }
-        step => step,
-    };
-    let forming = |message| {
-        Ok(Some(Verdict::Reconciling {
-            reason: Reason::Forming,
-            message,
-        }))
-    };
-    match step {
-        identity::Step::Agreed | identity::Step::Choose => Ok(None),
-        identity::Step::Stop(verdict) => Ok(Some(verdict)),
-        identity::Step::Remember { cluster_id } => {
-            let taken = json!({"clusterId": cluster_id, "formed": "true"});
-            remember(context, cluster, version, taken).await?;
-            if secret.cluster_id.as_ref() != Some(&cluster_id) {
-                let note = format!("cluster {cluster_id}, as the volume of claim {claim} says");
-                events::normal(context, cluster, "ClusterAdopted", note).await;
-            }
-            forming(format!("cluster {cluster_id} is found on the disk"))
-        }
-        identity::Step::Form {
-            cluster_id,
-            storage_id,
-        } => {
-            let Ok(uuid) = cluster_id.parse::<Uuid>() else {
-                return Ok(Some(Verdict::Stalled {
-                    reason: Reason::ClusterIdMismatch,
-                    message: format!(
-                        "clusterId in the Secret {} is `{cluster_id}`, which is no UUID; remove the \
-                         key, and the operator chooses one",
-                        status::secret_name(cluster)
-                    ),
-                }));
-            };
-            match context.brokers.form(endpoint, uuid, storage_id).await {
-                Ok(id) => {
-                    let formed = json!({"formed": "true"});
-                    remember(context, cluster, version, formed).await?;
-                    let note = format!("cluster {cluster_id} with broker {id} as its first voter");
-                    events::normal(context, cluster, "ClusterFormed", note).await;
-                    forming(format!("cluster {cluster_id} is formed and opens"))
-                }
-                Err(error @ BrokerError::Refused { .. }) => Ok(Some(Verdict::Stalled {
-                    reason: Reason::StorageLost,
-                    message: format!("the broker refuses to form cluster {cluster_id}: {error}"),
-                })),
-                Err(error) => forming(format!(
-                    "cluster {cluster_id} cannot be formed yet: {error}"
-                )),
-            }
-        }
-    }
-}
-
-/// Writes into the Secret, and gives its new version.
-async fn remember(
-    context: &Context,
-    cluster: &Cluster,
-    version: Option<String>,
-    data: serde_json::Value,
-) -> Result<Option<String>, Error> {
-    let namespace = cluster.namespace().unwrap_or_default();
-    let api: Api<Secret> = Api::namespaced(context.client.clone(), &namespace);
-    // Refused if the Secret has changed since it was looked at.
-    let patch = Patch::Merge(json!({"metadata": {"resourceVersion": version}, "stringData": data}));
-    let name = status::secret_name(cluster);
-    let patched = api.patch(&name, &PatchParams::default(), &patch).await?;
-    Ok(patched.resource_version())
 }

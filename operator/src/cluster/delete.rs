@@ -1,11 +1,11 @@
 //! The end of a Cluster. With policy `Retain` the resource has no finalizer, and Kubernetes removes
-//! what it owns; claims and Secret stay. With `Delete` they go too, after the pod.
+//! what it owns; claims and Secret stay. With `Delete` they go too, after the pods.
 
 use headwater_crds::{CLUSTER_FINALIZER, Cluster, DeletionPolicy, Reason, Verdict};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt as _;
-use kube::api::{Api, DeleteParams};
+use kube::api::{Api, DeleteParams, ListParams};
 use kube::runtime::controller::Action;
 
 use super::{Error, SOON, build, status};
@@ -23,21 +23,18 @@ pub(super) async fn delete(
     context
         .directory
         .gone((namespace.clone(), cluster.name_any()));
-    let Some(cluster) = apply::present(api, cluster).await? else {
-        return Ok(Action::await_change());
-    };
-    if !apply::has_finalizer(&cluster, CLUSTER_FINALIZER) {
+    if !apply::has_finalizer(cluster, CLUSTER_FINALIZER) {
         return Ok(Action::await_change());
     }
     // A namespace that is being deleted takes everything along, and the operator's rights there first.
     if cluster.spec.deletion_policy == DeletionPolicy::Delete
         && !context.is_terminating(&namespace).await
-        && let Some(pod) = remove(context, &cluster).await?
+        && let Some(pod) = remove(context, cluster).await?
     {
-        wait(api, &cluster, &pod).await?;
+        wait(api, cluster, &pod).await?;
         return Ok(Action::requeue(SOON));
     }
-    apply::finalizer(api, &cluster, CLUSTER_FINALIZER, false).await?;
+    apply::finalizer(api, cluster, CLUSTER_FINALIZER, false).await?;
     Ok(Action::await_change())
 }
 
@@ -54,19 +51,29 @@ async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, 
         apply::or_gone(sets.delete(&name, &this_one).await)?;
     }
     let pods: Api<Pod> = Api::namespaced(client.clone(), &namespace);
-    if let Some(pod) = pods.get_opt(&build::pod_name(&name)).await?
-        && build::is_of_cluster(&pod, &name)
-    {
-        // One that was left behind as an orphan is stopped by nobody else.
-        if pod.owner_references().is_empty() && pod.metadata.deletion_timestamp.is_none() {
-            let uid = pod.uid().unwrap_or_default();
-            apply::or_gone(apply::evict(client, &namespace, &pod.name_any(), &uid).await)?;
-        }
+    let of_cluster = ListParams::default().labels(&build::selector(&name));
+    let slots: Vec<String> = build::pod_names(&name).collect();
+    let mut running = pods.list(&of_cluster).await?.items;
+    running.retain(|pod| build::is_of_cluster(pod, &name) && slots.contains(&pod.name_any()));
+    // Pods that were left behind as orphans are stopped by nobody else.
+    let is_orphan =
+        |pod: &&Pod| pod.owner_references().is_empty() && pod.metadata.deletion_timestamp.is_none();
+    for pod in running.iter().filter(is_orphan) {
+        let uid = pod.uid().unwrap_or_default();
+        apply::or_gone(apply::evict(client, &namespace, &pod.name_any(), &uid).await)?;
+    }
+    if let Some(pod) = running.first() {
         return Ok(Some(pod.name_any()));
     }
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), &namespace);
-    let claim = claims.get_opt(&build::claim_name(&name)).await?;
-    if let Some(claim) = claim.filter(|claim| build::is_of_cluster(claim, &name)) {
+    // A copy of a claim under another name is somebody's backup.
+    let is_ours = |claim: &PersistentVolumeClaim| {
+        build::is_of_cluster(claim, &name)
+            && slots
+                .iter()
+                .any(|pod| build::claim_name(pod) == claim.name_any())
+    };
+    for claim in claims.list(&of_cluster).await?.into_iter().filter(is_ours) {
         let this_one = DeleteParams::default().preconditions(apply::uid_of(&claim));
         apply::or_gone(claims.delete(&claim.name_any(), &this_one).await)?;
         let note = format!("claim {} and all records in it", claim.name_any());

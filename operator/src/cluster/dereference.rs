@@ -1,14 +1,17 @@
-//! All the reading: what there is of the Cluster's children, disks and broker. No judgement.
+//! All the reading: what there is of the Cluster's children, disks and brokers. No judgement.
 
 use std::collections::BTreeSet;
 
+use futures::future::try_join_all;
+use headwater_core::metadata::OPERATOR_LEVEL;
 use headwater_crds::{Cluster, ClusterStatus, Finding, internal_secret_name};
-use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse};
+use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
+use k8s_openapi::api::core::v1::{self, PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt as _;
-use kube::api::{Api, ListParams};
+use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 
+use super::slot::{Node, Slot};
 use super::{build, findings};
 use crate::brokers::{BrokerEndpoint, BrokerError};
 use crate::context::Context;
@@ -24,27 +27,41 @@ pub(super) struct Found {
     /// Secret, or the resource names none.
     pub(super) tier_keys: Option<BTreeSet<String>>,
     pub(super) stateful_set: Option<StatefulSet>,
-    /// The broker's pod.
-    pub(super) pod: Option<Pod>,
-    /// The broker's claim.
-    pub(super) claim: Option<PersistentVolumeClaim>,
-    /// Where the broker listens for the operator, if it runs.
-    pub(super) endpoint: Option<BrokerEndpoint>,
-    /// What the broker says of itself, if it answers.
-    pub(super) broker: Option<GetBrokerResponse>,
-    /// Why it does not, if it runs and does not.
-    pub(super) silence: Option<BrokerError>,
-    /// What it finds wrong, if it serves.
+    /// By ordinal: as many as the resource asks for, and further ones up to the last pod or claim.
+    pub(super) slots: Vec<Slot>,
+    /// The brokers of this cluster that serve. The first one is asked for changes.
+    pub(super) serving: Vec<BrokerEndpoint>,
+    /// The members as that broker knows them, if it knows a leader of the quorum.
+    pub(super) quorum: Option<GetMembersResponse>,
+    /// What the brokers find wrong, if they serve.
     pub(super) findings: Option<Vec<Finding>>,
     /// The bucket that sealed segments are in, or may be in.
     pub(super) bucket: Option<String>,
 }
 
 impl Found {
-    /// Where a broker serves the public API on its internal listener.
-    pub(super) fn endpoint_if_serving(&self) -> Option<BrokerEndpoint> {
-        let serving = self.broker.as_ref()?.state() == BrokerState::Serving;
-        serving.then(|| self.endpoint.clone()).flatten()
+    /// What the brokers that answer say of themselves.
+    pub(super) fn brokers(&self) -> impl Iterator<Item = &GetBrokerResponse> {
+        self.slots.iter().filter_map(|slot| slot.broker.as_ref())
+    }
+
+    pub(super) fn claims(&self) -> impl Iterator<Item = &PersistentVolumeClaim> {
+        self.slots.iter().filter_map(|slot| slot.claim.as_ref())
+    }
+
+    /// The first so many slots, and the rest.
+    pub(super) fn split(&self, count: i32) -> (&[Slot], &[Slot]) {
+        self.slots.split_at(self.slots.len().min(count as usize))
+    }
+
+    /// Whether a broker serves whose version cannot be operated as one of several.
+    pub(super) fn is_too_old(&self) -> bool {
+        let mut serving = self
+            .slots
+            .iter()
+            .filter_map(|slot| slot.broker_if(BrokerState::Serving));
+        self.quorum.is_none()
+            && serving.any(|broker| broker.feature_level_max < OPERATOR_LEVEL as i32)
     }
 
     /// The image that stays unless the spec asks for another: what the status names, else, if the resource
@@ -56,13 +73,15 @@ impl Found {
         named.or_else(|| running.and_then(build::image_of))
     }
 
-    /// Whether the broker's disk is of another cluster than this one is known to be. No Topic may be
-    /// carried out there.
+    /// Whether no disk is of the cluster that this one is known to be. No Topic may be carried out there.
     pub(super) fn is_another_cluster(&self) -> bool {
+        self.brokers().next().is_some() && self.brokers().all(|broker| self.is_foreign(broker))
+    }
+
+    fn is_foreign(&self, broker: &GetBrokerResponse) -> bool {
         let known = self.secret.as_ref().filter(|secret| secret.formed);
         let known = known.and_then(|secret| secret.cluster_id.as_ref());
-        let found = self.broker.as_ref().map(|broker| &broker.cluster_id);
-        matches!((known, found), (Some(known), Some(found)) if known != found)
+        known.is_some_and(|known| *known != broker.cluster_id)
     }
 }
 
@@ -101,7 +120,7 @@ impl InternalSecret {
     }
 }
 
-/// Reads it from the API server and the broker.
+/// Reads it from the API server and the brokers.
 pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::Result<Found> {
     let namespace = cluster.namespace().unwrap_or_default();
     let name = cluster.name_any();
@@ -121,48 +140,136 @@ pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::R
     )?;
     let secret = secret.as_ref().map(InternalSecret::read);
     let tier_keys = tier_secret.as_ref().map(keys_with_values);
-    let pod = named(pods.items, &build::pod_name(&name));
-    let claim = named(claims.items, &build::claim_name(&name));
-    let endpoint = address(pod.as_ref())
-        .zip(secret.as_ref())
-        .map(|(address, secret)| {
-            let secret = secret.secret.clone();
-            BrokerEndpoint { address, secret }
-        });
-    let described = match &endpoint {
-        Some(at) => Some(context.brokers.describe(at).await),
-        None => None,
-    };
-    let (broker, silence) = match described {
-        Some(Ok(broker)) => (Some(broker), None),
-        Some(Err(error)) => (None, Some(error)),
-        None => (None, None),
-    };
+    let slots = slots(cluster, pods.items, claims.items).into_iter();
+    let slots = slots.map(|slot| look_into(context, cluster, secret.as_ref(), slot));
     let mut found = Found {
+        slots: try_join_all(slots).await?,
         secret,
         tier_keys,
         stateful_set,
-        pod,
-        claim,
-        endpoint,
-        broker,
-        silence,
-        findings: None,
         bucket: cluster
             .status
             .as_ref()
             .and_then(|status| status.tier.clone()),
+        ..Found::default()
     };
-    if let Some(serving) = found.endpoint_if_serving() {
-        let answer = context.brokers.findings(&serving).await;
-        let shown = |findings| findings::shown(findings, &cluster.spec.config);
-        found.findings = answer.ok().map(shown);
+    ask_quorum(context, &mut found).await;
+    if let Some(serving) = found.serving.first() {
+        found.findings = findings::of_all(context, &found.serving, &cluster.spec.config)
+            .await
+            .ok();
         if found.bucket.is_none() && may_have_tier(cluster) {
-            let url = context.brokers.tier(&serving).await.ok().flatten();
+            let url = context.brokers.tier(serving).await.ok().flatten();
             found.bucket = url.map(|url| headwater_crds::bucket_of(&url));
         }
     }
     Ok(found)
+}
+
+/// Sorts pods and claims by their ordinals.
+fn slots(
+    cluster: &Cluster,
+    mut pods: Vec<Pod>,
+    mut claims: Vec<PersistentVolumeClaim>,
+) -> Vec<Slot> {
+    let slot = |name: String| {
+        let claim = named(&mut claims, &build::claim_name(&name));
+        let uid = claim.as_ref().and_then(|claim| claim.uid());
+        let mut known = cluster.status.iter().flat_map(|status| &status.brokers);
+        let known = known.find(|known| known.pod == name && known.claim_uid == uid);
+        Slot {
+            known: known.cloned().unwrap_or_default(),
+            pod: named(&mut pods, &name),
+            claim,
+            name,
+            ..Slot::default()
+        }
+    };
+    let mut slots: Vec<Slot> = build::pod_names(&cluster.name_any()).map(slot).collect();
+    let last = slots
+        .iter()
+        .rposition(|slot| slot.pod.is_some() || slot.claim.is_some());
+    slots.truncate(
+        last.map_or(0, |last| last + 1)
+            .max(cluster.spec.replicas as usize),
+    );
+    slots
+}
+
+/// Asks for the broker and the node of a slot.
+async fn look_into(
+    context: &Context,
+    cluster: &Cluster,
+    secret: Option<&InternalSecret>,
+    mut slot: Slot,
+) -> kube::Result<Slot> {
+    if cluster.spec.replicas > 1 {
+        slot.node = node(context, &slot).await?;
+    }
+    let Some((address, secret)) = address(slot.pod.as_ref()).zip(secret) else {
+        return Ok(slot);
+    };
+    let secret = secret.secret.clone();
+    let endpoint = BrokerEndpoint { address, secret };
+    match context.brokers.describe(&endpoint).await {
+        Ok(broker) if broker.node_name == slot.name => slot.broker = Some(broker),
+        Ok(other) => {
+            let why = format!("pod {} has its address now", other.node_name);
+            slot.silence = Some(BrokerError::Unreachable(why));
+        }
+        Err(error) => slot.silence = Some(error),
+    }
+    slot.endpoint = Some(endpoint);
+    Ok(slot)
+}
+
+async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
+    let before = slot.known.node.as_ref();
+    if let Some(zone) = slot
+        .known
+        .zone
+        .as_ref()
+        .filter(|_| slot.node_name() == before)
+    {
+        return Ok(Node::InZone(zone.clone()));
+    }
+    let Some(name) = slot.node_name().or(before) else {
+        return Ok(Node::Unknown);
+    };
+    let kind = ApiResource::erase::<v1::Node>(&());
+    let nodes: Api<DynamicObject> = Api::all_with(context.client.clone(), &kind);
+    match nodes.get_metadata_opt(name).await {
+        Ok(Some(node)) => {
+            let zone = node.labels().get(build::ZONE_LABEL).cloned();
+            Ok(zone.map_or(Node::Unknown, Node::InZone))
+        }
+        Ok(None) => Ok(Node::Deleted),
+        Err(kube::Error::Api(refusal)) if refusal.code == 403 => {
+            tracing::warn!(
+                node = name,
+                "brokers get no rack: the operator needs the right to get nodes"
+            );
+            Ok(Node::Unknown)
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Finds the brokers that serve, and the first of them that is in touch with the quorum.
+async fn ask_quorum(context: &Context, found: &mut Found) {
+    let serves = |slot: &&Slot| {
+        slot.broker_if(BrokerState::Serving)
+            .is_some_and(|broker| !found.is_foreign(broker))
+    };
+    let serving = found.slots.iter().filter(serves);
+    found.serving = serving.filter_map(|slot| slot.endpoint.clone()).collect();
+    for index in 0..found.serving.len() {
+        let answer = context.brokers.members(&found.serving[index]).await;
+        found.quorum = answer.ok().filter(|quorum| quorum.quorum_leader.is_some());
+        if found.quorum.is_some() {
+            return found.serving.swap(0, index);
+        }
+    }
 }
 
 /// Whether a broker may have a tier: the resource asks for one, or did so until this change of it.
@@ -190,7 +297,7 @@ fn keys_with_values(secret: &Secret) -> BTreeSet<String> {
     filled.map(|(key, _)| key.clone()).collect()
 }
 
-fn named<K: kube::ResourceExt>(mut objects: Vec<K>, name: &str) -> Option<K> {
+fn named<K: kube::ResourceExt>(objects: &mut Vec<K>, name: &str) -> Option<K> {
     let at = objects
         .iter()
         .position(|object| object.name_any() == name)?;

@@ -1,4 +1,4 @@
-//! The disk of a broker. It comes first, whatever else is wrong with the Cluster: a full disk is why people grow it.
+//! The disks of the brokers. They come first, whatever else is wrong with the Cluster: a full disk is why people grow them.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::claims::{self, Step};
 use super::dereference::Found;
-use super::{Error, build};
+use super::{Error, members};
 use crate::context::Context;
 use crate::{apply, events};
 
@@ -41,14 +41,40 @@ impl Disk {
     }
 }
 
-/// Asks for the size of the resource in the claim, if the volume has not got it.
+/// Asks for the size of the resource in each claim. The claim that fares worst speaks for all.
 pub(super) async fn resize(
     context: &Context,
     cluster: &Cluster,
     found: &Found,
 ) -> Result<Disk, Error> {
+    let rank = |disk: &Disk| match disk.verdict {
+        None => 0,
+        Some(Verdict::Ready { .. }) => 1,
+        Some(Verdict::Reconciling { .. }) => 2,
+        Some(Verdict::Stalled { .. }) => 3,
+    };
+    let template = found.stateful_set.as_ref().and_then(claims::template_size);
+    let mut worst = Disk {
+        template: cluster.spec.storage.size.0.clone(),
+        verdict: None,
+    };
+    // A claim without a pod would never finish growing.
+    let (slots, _) = found.split(members::pods(cluster, found));
+    for claim in slots.iter().filter_map(|slot| slot.claim.as_ref()) {
+        let disk = resize_claim(context, cluster, claim, template).await?;
+        worst = std::cmp::max_by_key(disk, worst, rank);
+    }
+    Ok(worst)
+}
+
+async fn resize_claim(
+    context: &Context,
+    cluster: &Cluster,
+    claim: &PersistentVolumeClaim,
+    template: Option<&str>,
+) -> Result<Disk, Error> {
     let wanted = &cluster.spec.storage.size.0;
-    let name = build::claim_name(&cluster.name_any());
+    let name = claim.name_any();
     let disk = |verdict| Disk {
         template: wanted.clone(),
         verdict,
@@ -58,7 +84,7 @@ pub(super) async fn resize(
         message: format!("claim {name} has {capacity} and grows to {wanted}"),
     };
     let refused = |capacity: &str, why: &str| {
-        let spec = found.claim.as_ref().and_then(|claim| claim.spec.as_ref());
+        let spec = claim.spec.as_ref();
         let class = spec.and_then(|spec| spec.storage_class_name.as_deref());
         let class = class.unwrap_or_default();
         Verdict::Stalled {
@@ -69,8 +95,7 @@ pub(super) async fn resize(
             ),
         }
     };
-    let template = found.stateful_set.as_ref().and_then(claims::template_size);
-    let (from, size, capacity) = match claims::plan(found.claim.as_ref(), template, wanted) {
+    let (from, size, capacity) = match claims::plan(claim, template, wanted) {
         Step::Nothing => return Ok(disk(None)),
         Step::Growing { capacity } => return Ok(disk(Some(growing(&capacity)))),
         Step::Infeasible { capacity, why } => return Ok(disk(Some(refused(&capacity, &why)))),
@@ -113,13 +138,12 @@ pub(super) async fn resize(
     }
 }
 
-/// Deletes a claim that has no volume yet, so that another one is made as the resource asks now.
-pub(super) async fn discard_vacant(
+/// Deletes a claim, unless it has changed since it was looked at: it may have got a volume. Whether it was deleted.
+pub(super) async fn discard(
     context: &Context,
     cluster: &Cluster,
     claim: &PersistentVolumeClaim,
-) -> Result<(), Error> {
-    // Not if it has got a volume since it was looked at.
+) -> Result<bool, Error> {
     let unchanged = Preconditions {
         resource_version: claim.resource_version(),
         ..apply::uid_of(claim)
@@ -129,8 +153,8 @@ pub(super) async fn discard_vacant(
         .delete(&claim.name_any(), &parameters)
         .await
     {
-        Err(kube::Error::Api(refusal)) if matches!(refusal.code, 404 | 409) => Ok(()),
-        deleted => Ok(deleted.map(drop)?),
+        Err(kube::Error::Api(refusal)) if matches!(refusal.code, 404 | 409) => Ok(false),
+        deleted => Ok(deleted.map(|_| true)?),
     }
 }
 

@@ -4,14 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use futures::future::join_all;
+use futures::future::{join_all, try_join_all};
 use futures::stream::{self, Stream};
 use headwater_crds::{Cluster, Finding, Severity, is_ready};
 use headwater_proto::v1;
 use kube::runtime::reflector::ObjectRef;
 
 use super::fields::{self, Config};
-use crate::brokers::BrokerError;
+use crate::brokers::{BrokerEndpoint, BrokerError};
 use crate::context::{Context, Declared};
 use crate::directory::{ClusterKey, Whereabouts};
 
@@ -22,8 +22,18 @@ const SHOWN_MAX: usize = 16;
 /// Characters of each text: one may name every topic.
 const TEXT_CHARS_MAX: usize = 1_000;
 
+/// What a status shows of the findings of all these brokers.
+pub(super) async fn of_all(
+    context: &Context,
+    brokers: &[BrokerEndpoint],
+    config: &Config,
+) -> Result<Vec<Finding>, BrokerError> {
+    let answers = try_join_all(brokers.iter().map(|at| context.brokers.findings(at))).await?;
+    Ok(shown(answers.concat(), config))
+}
+
 /// What a status shows of a broker's findings: those that need somebody, the worst first.
-pub(super) fn shown(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding> {
+fn shown(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding> {
     let text = |text: &str| short(fields::of_settings(text, config));
     let needs_somebody = |finding: v1::Finding| {
         let severity = match finding.severity() {
@@ -41,6 +51,8 @@ pub(super) fn shown(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding>
     };
     let mut shown: Vec<_> = findings.into_iter().filter_map(needs_somebody).collect();
     shown.sort_by(|one, other| about(one).cmp(&about(other)));
+    // Every broker reports what is wrong with the whole cluster.
+    shown.dedup_by(|one, other| about(one) == about(other));
     shown.truncate(SHOWN_MAX);
     shown
 }
@@ -85,18 +97,15 @@ pub(super) fn changes(
 }
 
 async fn changed(context: &Context, cluster: ClusterKey) -> Option<ObjectRef<Cluster>> {
-    let Whereabouts::At(broker) = context.directory.get(&cluster) else {
+    let Whereabouts::At(brokers) = context.directory.get(&cluster) else {
         return None;
     };
     let Declared::Is(cluster) = context.cluster(&cluster.0, &cluster.1) else {
         return None;
     };
     let status = cluster.status.as_ref()?;
-    let is_new = match context.brokers.findings(&broker).await {
-        Ok(findings) => {
-            let now = shown(findings, &cluster.spec.config);
-            next(&status.findings, now) != status.findings
-        }
+    let is_new = match of_all(context, &brokers, &cluster.spec.config).await {
+        Ok(now) => next(&status.findings, now) != status.findings,
         // Its pod may be well: nothing else tells that it cannot be reached.
         Err(BrokerError::Unreachable(_)) => {
             is_ready(&status.conditions, cluster.metadata.generation)
@@ -108,15 +117,12 @@ async fn changed(context: &Context, cluster: ClusterKey) -> Option<ObjectRef<Clu
 
 #[cfg(test)]
 mod tests {
-    use std::collections::HashMap;
-
     use headwater_crds::{Reason, Verdict, set_conditions};
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
     use k8s_openapi::jiff::Timestamp;
     use kube::runtime::{reflector, watcher};
 
     use super::*;
-    use crate::brokers::BrokerEndpoint;
     use crate::fake;
 
     fn finding(severity: v1::Severity, reason: &str, message: &str) -> v1::Finding {
@@ -139,6 +145,7 @@ mod tests {
             finding(v1::Severity::Info, "DRAINING", ""),
             finding(v1::Severity::Warning, "TIER_BACKLOG", ""),
             finding(v1::Severity::Critical, "STORAGE_FULL", ""),
+            finding(v1::Severity::Warning, "TIER_BACKLOG", "says another broker"),
         ];
         assert_eq!(
             reasons(&shown(all, &Config::new())),
@@ -148,12 +155,14 @@ mod tests {
 
     #[test]
     fn a_status_stays_small() {
-        let long = finding(
-            v1::Severity::Warning,
-            "DATA_LOSS_POSSIBLE",
-            &"ä".repeat(99_999),
-        );
-        let shown = shown(vec![long; 99], &Config::new());
+        let long = |number: u32| {
+            finding(
+                v1::Severity::Warning,
+                &format!("REASON_{number}"),
+                &"ä".repeat(99_999),
+            )
+        };
+        let shown = shown((0..99).map(long).collect(), &Config::new());
         assert_eq!(shown.len(), SHOWN_MAX);
         assert_eq!(shown[0].message.chars().count(), TEXT_CHARS_MAX + 1);
     }
@@ -192,14 +201,13 @@ mod tests {
             ] {
                 writer.apply_watcher_event(&event);
             }
-            let stores = HashMap::from([("headwater".to_owned(), store)]);
-            context.clusters.set(stores).unwrap();
+            context.clusters["headwater"].set(store).unwrap();
             let key = ("headwater".to_owned(), "demo".to_owned());
             let broker = BrokerEndpoint {
                 address: address.clone(),
                 secret: "s".to_owned(),
             };
-            context.directory.looked(key.clone(), Some(broker));
+            context.directory.looked(key.clone(), vec![broker]);
             changed(&context, key).await.is_some()
         };
         let message = String::new();

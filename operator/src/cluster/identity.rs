@@ -1,5 +1,5 @@
 //! Which cluster this is: chosen once, kept in a Secret that nothing owns, and judged by what the
-//! disk says. Pure.
+//! disks say. Pure. Of several disks one is the witness.
 //!
 //! | Secret      | disk            | what follows                                         |
 //! |-------------|-----------------|------------------------------------------------------|
@@ -12,9 +12,10 @@
 //! | any         | data, no cluster| nothing that we know how to treat: a person decides  |
 
 use headwater_crds::{Reason, Verdict, internal_secret_name};
-use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse};
+use headwater_proto::internal::v1::GetBrokerResponse;
 
 use super::dereference::InternalSecret;
+use super::slot::Slot;
 
 /// What to do about a cluster's identity.
 #[derive(Clone, Debug, PartialEq)]
@@ -39,6 +40,20 @@ pub(super) enum Step {
     Stop(Verdict),
 }
 
+/// The slot whose disk is compared with the Secret: one that contradicts it, else one that belongs to a cluster, else the
+/// first. Empty disks count only when every broker answers, because a silent one may have the data.
+pub(super) fn witness<'a>(secret: &InternalSecret, slots: &'a [Slot]) -> Option<&'a Slot> {
+    let first = |is: &dyn Fn(&GetBrokerResponse) -> bool| {
+        slots
+            .iter()
+            .find(|slot| slot.broker.as_ref().is_some_and(is))
+    };
+    let all_answer = slots.iter().all(|slot| slot.broker.is_some());
+    first(&|broker| !broker.disk_empty && Some(&broker.cluster_id) != secret.cluster_id.as_ref())
+        .or_else(|| first(&|broker| !broker.disk_empty))
+        .or(slots.first().filter(|_| all_answer))
+}
+
 /// Compares what the Secret and the disk say.
 pub(super) fn plan(
     cluster: &str,
@@ -59,6 +74,13 @@ pub(super) fn plan(
                  is the right one, delete the Secret: the operator then takes what the volume says"
             ),
         ),
+        (_, _, None) if !broker.disk_empty => stop(
+            Reason::StorageLost,
+            format!(
+                "the volume of claim {claim} belongs to no cluster and is not empty; look at what is \
+                 in it, and give the claim an empty volume or the right one"
+            ),
+        ),
         (known, true, None) => stop(
             Reason::StorageLost,
             format!(
@@ -71,13 +93,6 @@ pub(super) fn plan(
         (_, false, Some(found)) => Step::Remember {
             cluster_id: found.clone(),
         },
-        (_, false, None) if broker.state() != BrokerState::Unformed || !broker.disk_empty => stop(
-            Reason::StorageLost,
-            format!(
-                "the volume of claim {claim} belongs to no cluster and is not empty; look at what is \
-                 in it, and give the claim an empty volume or the right one"
-            ),
-        ),
         (Some(known), false, None) => Step::Form {
             cluster_id: known.clone(),
             storage_id: broker.storage_id.clone(),

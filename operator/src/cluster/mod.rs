@@ -2,16 +2,22 @@
 
 mod applied;
 mod build;
+mod children;
 mod claims;
 mod converge;
 mod delete;
 mod dereference;
 mod disk;
+mod disruption;
 mod fields;
 mod findings;
+mod form;
 mod identity;
+mod members;
 mod observe;
 mod restart;
+mod scale;
+mod slot;
 mod status;
 #[cfg(test)]
 mod tests;
@@ -35,6 +41,7 @@ use tokio::sync::watch;
 
 use self::dereference::Found;
 use crate::context::Context;
+use crate::follow::Clusters;
 use crate::{RECONCILE_TIMEOUT, apply, events, until};
 
 /// Clusters that are looked at together.
@@ -61,21 +68,13 @@ pub(crate) enum Error {
     Json(#[from] serde_json::Error),
 }
 
-/// Runs in every namespace until stopped.
-pub(crate) async fn run(context: Arc<Context>, stopped: watch::Receiver<bool>) {
-    let namespaces = context.settings.cluster_namespaces.iter();
-    let loops =
-        namespaces.map(|namespace| in_namespace(context.clone(), namespace, stopped.clone()));
-    futures::future::join_all(loops).await;
-}
-
-async fn in_namespace(context: Arc<Context>, namespace: &str, stopped: watch::Receiver<bool>) {
+/// Runs in one namespace until stopped.
+pub(crate) async fn run(context: Arc<Context>, clusters: Clusters, stopped: watch::Receiver<bool>) {
     let client = &context.client;
-    let clusters: Api<Cluster> = Api::namespaced(client.clone(), namespace);
-    let all = watcher::Config::default;
-    let ours = || all().labels(build::MANAGED_SELECTOR);
+    let namespace = &*clusters.namespace;
+    let ours = || watcher::Config::default().labels(build::MANAGED_SELECTOR);
     let children = Children { client, namespace };
-    Controller::new(clusters, all())
+    Controller::for_stream(clusters.changes, clusters.store)
         .with_config(Config::default().concurrency(CONCURRENCY))
         .owns(children.api::<StatefulSet>(), ours())
         .owns(children.api::<Service>(), ours())
@@ -88,6 +87,7 @@ async fn in_namespace(context: Arc<Context>, namespace: &str, stopped: watch::Re
             of_instance(&claim)
         })
         .reconcile_on(findings::changes(context.clone(), namespace.to_owned()))
+        .reconcile_on(clusters.woken)
         .graceful_shutdown_on(until(stopped))
         .run(reconcile, retry, context.clone())
         .for_each(async |outcome| {
@@ -143,9 +143,13 @@ async fn reconcile(cluster: Arc<Cluster>, context: Arc<Context>) -> Result<Actio
     result
 }
 
-async fn reconcile_once(cluster: &Cluster, context: &Context) -> Result<Action, Error> {
-    let namespace = cluster.namespace().unwrap_or_default();
+async fn reconcile_once(seen: &Cluster, context: &Context) -> Result<Action, Error> {
+    let namespace = seen.namespace().unwrap_or_default();
     let api: Api<Cluster> = Api::namespaced(context.client.clone(), &namespace);
+    // Brokers are removed for the spec as it is now, not as a watch has shown it last.
+    let Some(cluster) = &apply::present(&api, seen).await? else {
+        return Ok(Action::await_change());
+    };
     if cluster.metadata.deletion_timestamp.is_some() {
         return delete::delete(context, &api, cluster).await;
     }
@@ -158,7 +162,7 @@ async fn reconcile_once(cluster: &Cluster, context: &Context) -> Result<Action, 
     let key = (namespace, cluster.name_any());
     match found.is_another_cluster() {
         true => context.directory.gone(key),
-        false => context.directory.looked(key, found.endpoint_if_serving()),
+        false => context.directory.looked(key, found.serving.clone()),
     }
     let outcome = converge::converge(context, cluster, &found).await?;
     let old = cluster.status.clone().unwrap_or_default();
@@ -176,8 +180,16 @@ async fn reconcile_once(cluster: &Cluster, context: &Context) -> Result<Action, 
 /// When to look again. What pods, claims and other children say comes as an event; what a broker
 /// says does not.
 fn look_again(verdict: &Verdict, found: &Found) -> Action {
-    let serving = found.endpoint_if_serving().is_some();
+    let serving = !found.serving.is_empty();
+    // The topic of the groups catches up without an event, and the budget has to open after it.
+    let is_budget_closed = found
+        .quorum
+        .as_ref()
+        .is_some_and(|quorum| !quorum.any_may_stop);
     match verdict {
+        Verdict::Ready { .. } | Verdict::Stalled { .. } if is_budget_closed => {
+            Action::requeue(RETRY_AFTER)
+        }
         Verdict::Ready { .. } => Action::await_change(),
         Verdict::Stalled {
             reason: Reason::Paused | Reason::InvalidSpec,

@@ -3,9 +3,8 @@
 use headwater_crds::{Reason, Verdict};
 use headwater_proto::internal::v1::BrokerState;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
-use kube::ResourceExt as _;
 
-use super::dereference::Found;
+use super::slot::Slot;
 
 /// Reasons for which a container waits and will wait until somebody changes something.
 const IMAGE_REASONS: [&str; 5] = [
@@ -18,25 +17,31 @@ const IMAGE_REASONS: [&str; 5] = [
 /// Characters of a broker's last words that a condition shows.
 const LAST_WORDS_CHARS_MAX: usize = 600;
 
-/// Whether the pod's readiness probe succeeds.
-pub(super) fn is_ready(pod: &Pod) -> bool {
-    condition(pod, "Ready").is_some_and(|(status, _)| status == "True")
+/// What keeps a broker from serving, a fault before a wait; none: all serve.
+pub(super) fn worst_obstacle(slots: &[Slot]) -> Option<Verdict> {
+    let obstacles = slots.iter().filter_map(obstacle);
+    obstacles.min_by_key(|verdict| match verdict.reason() {
+        Reason::Forming => 2,
+        Reason::BrokerNotReady => 1,
+        _ => 0,
+    })
 }
 
 /// What keeps the broker from serving; none: it serves.
-pub(super) fn obstacle(found: &Found) -> Option<Verdict> {
+pub(super) fn obstacle(slot: &Slot) -> Option<Verdict> {
     let waits = |reason, message: String| Some(Verdict::Reconciling { reason, message });
-    let Some(pod) = &found.pod else {
+    let name = &slot.name;
+    let Some(pod) = &slot.pod else {
         return waits(
             Reason::BrokerNotReady,
-            "waits for the StatefulSet to make the pod".to_owned(),
+            format!("waits for the StatefulSet to make pod {name}"),
         );
     };
-    let name = pod.name_any();
-    if pod.metadata.deletion_timestamp.is_some() {
+    if slot.is_pod_terminating() {
         return waits(Reason::BrokerNotReady, format!("pod {name} is stopping"));
     }
-    if let Some(("False", message)) = condition(pod, "PodScheduled") {
+    if let Some(condition) = slot.unschedulable() {
+        let message = condition.message.as_deref().unwrap_or_default();
         return waits(
             Reason::Unschedulable,
             format!(
@@ -48,16 +53,16 @@ pub(super) fn obstacle(found: &Found) -> Option<Verdict> {
     if let Some((reason, message)) = container(pod).and_then(fault) {
         return waits(reason, format!("pod {name}: {message}"));
     }
-    match (&found.broker, &found.silence) {
+    match (&slot.broker, &slot.silence) {
         (Some(broker), _) => match broker.state() {
-            BrokerState::Serving if is_ready(pod) => None,
+            BrokerState::Serving if slot.is_ready() => None,
             BrokerState::Serving => waits(
                 Reason::BrokerNotReady,
                 format!("pod {name} serves; waits for its readiness probe"),
             ),
             BrokerState::Unformed => waits(
                 Reason::Forming,
-                format!("pod {name} waits to be told which cluster to form"),
+                format!("pod {name} waits to be told which cluster to form or join"),
             ),
             BrokerState::Draining => {
                 waits(Reason::BrokerNotReady, format!("pod {name} is stopping"))
@@ -72,16 +77,6 @@ pub(super) fn obstacle(found: &Found) -> Option<Verdict> {
         ),
         (None, None) => waits(Reason::BrokerNotReady, format!("pod {name} starts")),
     }
-}
-
-/// Status and message of a condition.
-fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<(&'a str, &'a str)> {
-    let conditions = pod.status.as_ref()?.conditions.as_ref()?;
-    let condition = conditions
-        .iter()
-        .find(|condition| condition.type_ == kind)?;
-    let message = condition.message.as_deref().unwrap_or_default();
-    Some((&condition.status, message))
 }
 
 fn container(pod: &Pod) -> Option<&ContainerStatus> {

@@ -1,57 +1,143 @@
-//! Whether the broker's pod has to be replaced for a change. Pure.
+//! Which pod is restarted next. Pure.
 
+use headwater_crds::{Reason, Verdict};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Pod, PodSpec};
 use kube::ResourceExt as _;
 
+use super::dereference::Found;
+use super::slot::Slot;
+use super::{build, observe};
+
 /// Label by which a StatefulSet says which revision a pod was made from.
 const REVISION_LABEL: &str = "controller-revision-hash";
 
-/// What to do about the pod.
+/// What to do about the pods.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// It runs what it shall, or does not exist.
+    /// All are up to date, or one is not ready: a rollout stops at the first pod that does not come back.
     Nothing,
-    /// The StatefulSet's controller has not seen the last change yet.
-    Wait,
-    /// Evict it: it was made from an older template.
-    Evict {
-        /// Name of the pod.
-        pod: String,
-        /// Its UID, so that no other pod of that name is evicted.
-        uid: String,
-    },
+    /// No pod may be evicted now.
+    Hold(Verdict),
+    Evict(Eviction),
 }
 
-/// Compares the pod with the StatefulSet as it was last applied.
-pub(super) fn plan(set: &StatefulSet, pod: Option<&Pod>) -> Step {
-    let Some(pod) = pod.filter(|pod| pod.metadata.deletion_timestamp.is_none()) else {
+/// The eviction of one pod.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Eviction {
+    pub(super) pod: String,
+    /// Its UID, so that no other pod of that name is evicted.
+    pub(super) uid: String,
+    /// What the new pod has, in words.
+    pub(super) change: String,
+    /// The broker that needs the disruption token; none: it is alone, or the cluster does without it already.
+    pub(super) token_for: Option<i32>,
+}
+
+/// The slots that a StatefulSet makes pods for.
+pub(super) fn slots_of<'a>(set: &StatefulSet, found: &'a Found) -> &'a [Slot] {
+    let pods = set.spec.as_ref().and_then(|spec| spec.replicas);
+    found.split(pods.unwrap_or(1)).0
+}
+
+/// Compares the pods with the StatefulSet as it was last applied. Broken pods go first, the quorum's leader last.
+pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
+    let slots = slots_of(set, found);
+    let running = slots.iter().rev().filter(|slot| !slot.is_pod_terminating());
+    let running: Vec<(&Slot, &Pod)> = running
+        .filter_map(|slot| Some((slot, slot.pod.as_ref()?)))
+        .collect();
+    if running.is_empty() {
+        return Step::Nothing;
+    }
+    let status = set
+        .status
+        .as_ref()
+        .filter(|status| status.observed_generation == set.metadata.generation);
+    let Some(newest) = status.and_then(|status| status.update_revision.as_ref()) else {
+        return Step::Hold(Verdict::Reconciling {
+            reason: Reason::Applying,
+            message: "waits for the StatefulSet's controller".to_owned(),
+        });
+    };
+    let evict = |pod: &Pod, change, token_for| {
+        Step::Evict(Eviction {
+            pod: pod.name_any(),
+            uid: pod.uid().unwrap_or_default(),
+            change,
+            token_for,
+        })
+    };
+    let quorum = found.quorum.as_ref();
+    let is_spent = |slot: &Slot| {
+        slot.is_claim_terminating() && quorum.is_some_and(|quorum| slot.is_retired(quorum))
+    };
+    if let Some((_, pod)) = running.iter().find(|(slot, _)| is_spent(slot)) {
+        return evict(pod, "an empty volume".to_owned(), None);
+    }
+
+    let mut outdated = running;
+    outdated.retain(|(_, pod)| pod.labels().get(REVISION_LABEL) != Some(newest));
+    if let Some((slot, _)) = outdated
+        .iter()
+        .find(|(slot, _)| slot.is_claim_terminating())
+    {
+        return Step::Hold(claim_terminating(&slot.name));
+    }
+    let is_live = |slot: &Slot| {
+        quorum.is_some_and(|quorum| slot.members(quorum).any(|member| !member.fenced))
+    };
+    let needs_no_token = |slot: &Slot| slots.len() == 1 || !slot.is_ready() && !is_live(slot);
+    if let Some((_, pod)) = outdated.iter().find(|(slot, _)| needs_no_token(slot)) {
+        return evict(pod, change(set, pod), None);
+    }
+    let Some(quorum) = quorum else {
         return Step::Nothing;
     };
-    let status = set.status.as_ref();
-    let seen = status.and_then(|status| status.observed_generation);
-    if seen.is_none() || seen != set.metadata.generation {
-        return Step::Wait;
-    }
-    let newest = status.and_then(|status| status.update_revision.as_deref());
-    let own = pod.labels().get(REVISION_LABEL).map(String::as_str);
-    match (newest, pod.uid()) {
-        (Some(newest), Some(uid)) if own != Some(newest) => Step::Evict {
-            pod: pod.name_any(),
-            uid,
-        },
+    let members = outdated
+        .iter()
+        .filter_map(|(slot, pod)| Some((slot, pod, slot.member(quorum)?)));
+    let next = members.min_by_key(|(slot, _, member)| {
+        let id = Some(member.broker_id);
+        let is_well = !member.fenced && observe::obstacle(slot).is_none();
+        (
+            is_well,
+            id != quorum.token_holder,
+            id == quorum.quorum_leader,
+        )
+    });
+    let others_serve = |next: &Slot| {
+        slots
+            .iter()
+            .all(|slot| slot.name == next.name || observe::obstacle(slot).is_none())
+    };
+    match next {
+        Some((slot, pod, member)) if others_serve(slot) => {
+            evict(pod, change(set, pod), Some(member.broker_id))
+        }
         _ => Step::Nothing,
     }
 }
 
+fn claim_terminating(pod: &str) -> Verdict {
+    Verdict::Stalled {
+        reason: Reason::ClaimTerminating,
+        message: format!(
+            "claim {} was deleted, so a restart of pod {pod} would delete its volume; keep the volume by setting its \
+             reclaim policy to Retain if you need it, then delete the pod",
+            build::claim_name(pod)
+        ),
+    }
+}
+
 /// What is different in the new template, in words.
-pub(super) fn change(set: &StatefulSet, pod: Option<&Pod>) -> String {
+fn change(set: &StatefulSet, pod: &Pod) -> String {
     let image_of = |spec: Option<&PodSpec>| spec?.containers.first()?.image.clone();
     let new = set
         .spec
         .as_ref()
         .and_then(|spec| spec.template.spec.as_ref());
-    let old = pod.and_then(|pod| pod.spec.as_ref());
+    let old = pod.spec.as_ref();
     match (image_of(old), image_of(new)) {
         (Some(old), Some(new)) if old != new => format!("image {new} in place of {old}"),
         _ => "a changed configuration or pod".to_owned(),

@@ -9,7 +9,8 @@ use kube::ResourceExt as _;
 
 use super::converge::Outcome;
 use super::dereference::Found;
-use super::{build, claims, findings, observe};
+use super::slot::{Node, Slot};
+use super::{build, claims, findings};
 
 /// The status after a reconciliation.
 pub(super) fn status(
@@ -24,7 +25,7 @@ pub(super) fn status(
     set_conditions(&mut conditions, &outcome.verdict, generation, &now);
     let (name, namespace) = (cluster.name_any(), cluster.namespace().unwrap_or_default());
     let pinned = outcome.pinned.as_ref();
-    let ready = found.pod.as_ref().is_some_and(observe::is_ready);
+    let count = |counts: fn(&&Slot) -> bool| found.slots.iter().filter(counts).count() as i32;
     ClusterStatus {
         observed_generation: generation,
         conditions,
@@ -41,10 +42,14 @@ pub(super) fn status(
             .map(|pinned| pinned.image.clone())
             .or_else(|| found.pinned_image(Some(old))),
         tier: found.bucket.clone(),
-        replicas: i32::from(found.pod.is_some()),
-        ready_replicas: i32::from(ready),
+        replicas: count(|slot| slot.pod.is_some()),
+        ready_replicas: count(|slot| slot.is_ready()),
         selector: Some(build::selector(&name)),
-        brokers: brokers(old, found),
+        brokers: found.slots.iter().filter_map(broker).collect(),
+        balanced_over: outcome
+            .balanced_over
+            .clone()
+            .or_else(|| old.balanced_over.clone()),
         findings: match &found.findings {
             Some(now) => findings::next(&old.findings, now.clone()),
             None => old.findings.clone(),
@@ -61,25 +66,31 @@ pub(super) fn with_verdict(cluster: &Cluster, verdict: &Verdict) -> ClusterStatu
     status
 }
 
-/// The brokers by pod. What a broker that does not answer said last stays.
-fn brokers(old: &ClusterStatus, found: &Found) -> Vec<BrokerStatus> {
-    let Some(pod) = found.pod.as_ref().map(kube::ResourceExt::name_any) else {
-        return old.brokers.clone();
-    };
-    let known = old.brokers.iter().find(|broker| broker.pod == pod).cloned();
-    let mut broker = known.unwrap_or_default();
-    broker.pod = pod;
-    if let Some(claim) = &found.claim {
+/// The broker of a slot that has a pod or a claim. What a broker that does not answer said last stays.
+fn broker(slot: &Slot) -> Option<BrokerStatus> {
+    if slot.pod.is_none() && slot.claim.is_none() {
+        return None;
+    }
+    let mut broker = slot.known.clone();
+    broker.pod.clone_from(&slot.name);
+    if let Some(node) = slot.node_name() {
+        broker.node = Some(node.clone());
+        broker.zone = match &slot.node {
+            Node::InZone(zone) => Some(zone.clone()),
+            Node::Unknown | Node::Deleted => None,
+        };
+    }
+    if let Some(claim) = &slot.claim {
         broker.claim = Some(claim.name_any());
         broker.claim_uid = claim.uid();
         broker.capacity = claim.status.as_ref().and_then(claims::capacity);
     }
-    if let Some(described) = &found.broker {
-        broker.broker_id = described.broker_id.or(broker.broker_id);
+    if let Some(described) = &slot.broker {
+        broker.broker_id = described.broker_id;
         broker.storage_id = Some(described.storage_id.clone());
         broker.version = Some(described.version.clone());
     }
-    vec![broker]
+    Some(broker)
 }
 
 /// What a Secret that keeps a cluster's identity is called, for messages.

@@ -1,10 +1,13 @@
 //! YAML in, resources out; and what is decided from what is found.
 
+mod crashes;
 mod decisions;
 mod deleting;
 mod disk;
+mod members;
 mod pods;
 mod tier;
+mod world;
 
 use headwater_crds::{Cluster, ClusterStatus, Reason, Verdict};
 use serde_json::Value;
@@ -12,6 +15,7 @@ use serde_json::Value;
 use super::build;
 use super::converge::Outcome;
 use super::dereference::{Found, InternalSecret};
+use super::slot::Slot;
 use super::status::status;
 use super::validate::{ValidCluster, paused, validate};
 use crate::context::Settings;
@@ -48,6 +52,7 @@ fn valid(cluster: &Cluster) -> ValidCluster {
 fn children(cluster: &Cluster) -> String {
     let valid = valid(cluster);
     let mut all = build::around_the_pod(cluster, &valid).unwrap();
+    all.push(serde_json::to_value(build::disruption_budget(cluster, true)).unwrap());
     let size = &cluster.spec.storage.size.0;
     all.push(serde_json::to_value(build::stateful_set(cluster, &valid, size)).unwrap());
     let texts: Vec<String> = all
@@ -126,7 +131,7 @@ fn a_resource_that_lost_its_status_keeps_the_image_that_runs() {
     assert_eq!(image(&declared), "example.com/hw:7");
     // Also if nothing may be changed at first.
     declared.metadata.generation = Some(1);
-    let refused = Outcome::refused(paused());
+    let refused = Outcome::of(paused());
     let status = status(&ClusterStatus::default(), &declared, &refused, &found);
     declared.status = Some(status);
     assert_eq!(image(&declared), "example.com/hw:7");
@@ -257,10 +262,13 @@ fn a_disk_of_another_cluster_is_told_from_this_ones() {
             formed,
             ..InternalSecret::default()
         }),
-        broker: Some(headwater_proto::internal::v1::GetBrokerResponse {
-            cluster_id: on_disk.to_owned(),
-            ..Default::default()
-        }),
+        slots: vec![Slot {
+            broker: Some(headwater_proto::internal::v1::GetBrokerResponse {
+                cluster_id: on_disk.to_owned(),
+                ..Default::default()
+            }),
+            ..Slot::default()
+        }],
         ..Found::default()
     };
     assert!(found(Some("a"), true, "b").is_another_cluster());

@@ -6,8 +6,8 @@ use headwater_crds::{Cluster, Quantity, Reason, ResourcesSpec, Verdict, given_se
 use headwater_settings::Form;
 use kube::ResourceExt as _;
 
-use super::applied;
 use super::dereference::Found;
+use super::{applied, members};
 use crate::context::Settings;
 
 /// Seconds that a broker has to stop when the resource says nothing: leaders are handed over,
@@ -35,6 +35,8 @@ const CPU_REQUEST_DEFAULT: &str = "100m";
 pub(super) struct ValidCluster {
     pub(super) namespace: String,
     pub(super) name: String,
+    /// How many pods the StatefulSet has. More than `spec.replicas` during a scale-in.
+    pub(super) pods: i32,
     pub(super) image: String,
     pub(super) version: String,
     /// The broker's configuration file.
@@ -121,6 +123,7 @@ pub(super) fn validate(
     Ok(ValidCluster {
         name: cluster.name_any(),
         namespace,
+        pods: members::pods(cluster, found),
         image,
         version,
         configuration,

@@ -13,7 +13,6 @@ use super::dereference::Found;
 use super::{Error, RETRY_AFTER, now, status};
 use crate::brokers::BrokerError;
 use crate::context::Context;
-use crate::directory::Whereabouts;
 use crate::{apply, events};
 
 /// How long a Topic in a namespace that is going waits for brokers that do not answer.
@@ -66,7 +65,7 @@ async fn remove(
     found: &Found,
 ) -> Result<(&'static str, String), BrokerError> {
     let name = topic.full_name();
-    let Whereabouts::At(at) = &found.brokers else {
+    let Some(at) = found.brokers.endpoint() else {
         return Err(BrokerError::Unreachable(
             "its address is not known".to_owned(),
         ));

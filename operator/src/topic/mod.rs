@@ -4,6 +4,7 @@ mod delete;
 mod dereference;
 mod effect;
 mod plan;
+mod replicas;
 mod status;
 #[cfg(test)]
 mod tests;
@@ -13,21 +14,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt as _;
+use futures::channel::mpsc::UnboundedReceiver;
+use headwater_core::reason::Reason as BrokerReason;
 use headwater_crds::{DeletionPolicy, Reason, TOPIC_FINALIZER, Topic, Verdict};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
 use kube::api::Api;
 use kube::runtime::controller::{Action, Config, Controller};
+use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher;
-use tokio::sync::{mpsc, watch};
-use tokio::task::JoinSet;
+use tokio::sync::watch;
 
 use self::plan::Step;
 use self::validate::Refusal;
 use crate::brokers::BrokerError;
 use crate::context::{Context, Declared};
-use crate::{RECONCILE_TIMEOUT, apply, events, follow, until};
+use crate::{RECONCILE_TIMEOUT, apply, events, until};
 
 /// Topics that are looked at together.
 const CONCURRENCY: u16 = 16;
@@ -37,8 +40,6 @@ const RETRY_AFTER: Duration = Duration::from_secs(5);
 const ELSEWHERE_WAIT: SignedDuration = SignedDuration::from_secs(15);
 /// How soon to ask again for what the cluster has refused.
 const REFUSED_RETRY_AFTER: Duration = Duration::from_secs(60);
-/// How long to wait at the start for the Clusters of a namespace to be listed.
-const CLUSTERS_WAIT: Duration = Duration::from_secs(10);
 
 /// Why a reconciliation ended early.
 #[derive(Debug, thiserror::Error)]
@@ -52,28 +53,17 @@ enum Error {
 }
 
 /// Runs until stopped.
-pub(crate) async fn run(context: Arc<Context>, stopped: watch::Receiver<bool>) {
-    let (changed, changes) = mpsc::unbounded_channel();
-    let changes = futures::stream::unfold(changes, async |mut changes| {
-        changes.recv().await.map(|topic| (topic, changes))
-    });
+pub(crate) async fn run(
+    context: Arc<Context>,
+    woken: UnboundedReceiver<ObjectRef<Topic>>,
+    stopped: watch::Receiver<bool>,
+) {
     let all: Api<Topic> = Api::all(context.client.clone());
     let controller = Controller::new(all, watcher::Config::default())
         .with_config(Config::default().concurrency(CONCURRENCY))
-        .reconcile_on(changes)
+        .reconcile_on(woken)
         .graceful_shutdown_on(until(stopped));
     drop(context.topics.set(controller.store()));
-    let mut following = JoinSet::new();
-    let clusters = follow::clusters(&context, &changed, &mut following);
-    following.spawn(follow::brokers(context.clone(), changed));
-    // A Topic that is looked at before its Cluster is known would be told that there is none.
-    let known = futures::future::join_all(clusters.values().map(|store| store.wait_until_ready()));
-    if tokio::time::timeout(CLUSTERS_WAIT, known).await.is_err() {
-        tracing::warn!(
-            "the Clusters of some namespace cannot be listed; their Topics have to wait"
-        );
-    }
-    drop(context.clusters.set(clusters.clone()));
     controller
         .run(reconcile, retry, context)
         .for_each(async |outcome| {
@@ -195,12 +185,24 @@ async fn converge(
     let at = &valid.endpoint;
     let brokers = &context.brokers;
     let actual = brokers.topic(at, valid.name.clone()).await?;
+    let shown = topic
+        .status
+        .as_ref()
+        .and_then(|status| status.plan.as_ref());
+    let mut due = valid.clone();
+    let mut partitions = Vec::new();
+    if let Some(actual) = &actual {
+        partitions = brokers.partitions(at, valid.name.clone()).await?;
+        due = replicas::due(valid, actual, &partitions, shown);
+    }
     let had = topic
         .status
         .as_ref()
         .and_then(|status| status.topic_id.clone());
     let before = actual.as_ref().and_then(|topic| topic.effective_config);
-    let actual = match plan::plan(valid, actual) {
+    let step = plan::plan(&due, actual);
+    let changes = !matches!(step, Step::Nothing(_));
+    let actual = match step {
         Step::Nothing(actual) => actual,
         Step::Create(wanted) => {
             let created = brokers.create_topic(at, wanted).await?;
@@ -246,8 +248,12 @@ async fn converge(
             updated
         }
     };
-    let partitions = brokers.partitions(at, valid.name.clone()).await?;
+    if changes {
+        partitions = brokers.partitions(at, valid.name.clone()).await?;
+    }
     Ok(status::Facts {
+        plan: replicas::plan(valid, &actual, &partitions, shown),
+        is_deferred: due != *valid,
         topic: actual,
         partitions,
     })
@@ -256,6 +262,11 @@ async fn converge(
 /// What a broker's answer means for the resource.
 fn failed(error: &BrokerError) -> Verdict {
     match error {
+        // The Cluster resource has enough of them.
+        _ if error.is(BrokerReason::NotEnoughBrokers) => Verdict::Reconciling {
+            reason: Reason::ClusterNotReady,
+            message: "waits for more brokers to join the cluster".to_owned(),
+        },
         BrokerError::Unreachable(_) | BrokerError::Stale(_) => Verdict::Reconciling {
             reason: Reason::ClusterNotReady,
             message: error.to_string(),

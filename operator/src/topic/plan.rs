@@ -30,7 +30,9 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
         return Step::Create(v1::Topic {
             name: valid.name.clone(),
             partitions: valid.partitions,
-            replication_factor: valid.replication_factor.unwrap_or(0),
+            replication_factor: valid
+                .replication_factor
+                .unwrap_or(valid.replication_factor_default),
             config: Some(valid.config),
             ..v1::Topic::default()
         });
@@ -45,6 +47,15 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
     let (from, to) = (actual.partitions, valid.partitions);
     let field = "partitions";
     change(field, field, from.to_string(), to.to_string());
+    if let Some(to) = valid.replication_factor {
+        let from = actual.replication_factor.to_string();
+        change(
+            "replication_factor",
+            "replicationFactor",
+            from,
+            to.to_string(),
+        );
+    }
     for setting in TOPIC_SETTINGS {
         let text = |config: &v1::TopicConfig| {
             let given = config.get(setting);
@@ -61,6 +72,7 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
             name: valid.name.clone(),
             partitions: valid.partitions,
             config: Some(valid.config),
+            replication_factor: valid.replication_factor.unwrap_or(0),
             revision: actual.revision,
             ..v1::Topic::default()
         },

@@ -1,8 +1,8 @@
 //! What a Topic's status says. Pure; holds nothing that moves with traffic.
 
 use headwater_crds::{
-    EffectiveTopic, ProblemPartition, Reason, Topic, TopicStatus, Verdict, ready_reason,
-    set_conditions,
+    EffectiveTopic, ProblemPartition, Reason, ReplicationPlan, Topic, TopicStatus, Verdict,
+    ready_reason, set_conditions,
 };
 use headwater_proto::v1;
 use headwater_settings::{show_size, show_time};
@@ -17,6 +17,9 @@ const LEADERS_MAX: usize = 64;
 pub(super) struct Facts {
     pub(super) topic: v1::Topic,
     pub(super) partitions: Vec<v1::Partition>,
+    pub(super) plan: Option<ReplicationPlan>,
+    /// A part of the resource was not asked for yet.
+    pub(super) is_deferred: bool,
 }
 
 /// What is wrong with a partition, if anything.
@@ -45,9 +48,40 @@ pub(super) fn partitions(count: usize) -> String {
 pub(super) fn verdict(facts: &Facts) -> Verdict {
     let bad = facts.partitions.iter().filter_map(problem).count();
     let all = facts.partitions.len();
+    if let Some(ReplicationPlan {
+        from,
+        to,
+        requested: true,
+        ..
+    }) = facts.plan
+    {
+        return Verdict::Reconciling {
+            reason: Reason::Replicating,
+            message: format!(
+                "the replication factor changes from {from} to {to}, see status.plan and status.problemPartitions"
+            ),
+        };
+    }
+    if bad == 0 && facts.is_deferred {
+        return Verdict::Reconciling {
+            reason: Reason::Replicating,
+            message: "spec.minInSyncReplicas is applied once each partition has that many"
+                .to_owned(),
+        };
+    }
     if bad == 0 {
+        let advice = facts.plan.as_ref().map(|plan| {
+            format!(
+                "; set spec.replicationFactor to {} to use the other brokers, see status.plan",
+                plan.to
+            )
+        });
         return Verdict::Ready {
-            message: format!("{}, all in sync", partitions(all)),
+            message: format!(
+                "{}, all in sync{}",
+                partitions(all),
+                advice.unwrap_or_default()
+            ),
         };
     }
     Verdict::Reconciling {
@@ -72,6 +106,8 @@ pub(super) fn status(
     let Some(Facts {
         topic: is,
         partitions,
+        plan,
+        ..
     }) = facts
     else {
         return TopicStatus {
@@ -98,6 +134,7 @@ pub(super) fn status(
             Vec::new()
         },
         effective: Some(effective(is)),
+        plan: plan.clone(),
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod effects;
 mod refusals;
+mod replicas;
 mod stale;
 
 use std::sync::Arc;
@@ -41,7 +42,7 @@ fn at() -> BrokerEndpoint {
 fn found() -> Found {
     Found {
         cluster: Declared::Is(cluster("")),
-        brokers: Whereabouts::At(at()),
+        brokers: Whereabouts::At(vec![at()]),
         rival: None,
     }
 }
@@ -270,6 +271,8 @@ fn facts(leaders: &[i32]) -> Facts {
         ..v1::TopicConfig::default()
     });
     Facts {
+        plan: None,
+        is_deferred: false,
         topic,
         partitions: leaders.iter().enumerate().map(partition).collect(),
     }

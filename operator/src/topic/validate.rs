@@ -1,5 +1,6 @@
 //! All the judgement that needs no broker: what the resource asks for, as the cluster says it.
 
+use headwater_core::limits::REPLICATION_FACTOR_DEFAULT;
 use headwater_core::names::TopicName;
 use headwater_crds::{Reason, Topic, Verdict, given_settings};
 use headwater_proto::v1;
@@ -7,7 +8,6 @@ use headwater_proto::v1;
 use super::dereference::Found;
 use crate::brokers::BrokerEndpoint;
 use crate::context::Declared;
-use crate::directory::Whereabouts;
 
 /// A topic that can be asked for.
 #[derive(Clone, Debug, PartialEq)]
@@ -19,6 +19,8 @@ pub(super) struct ValidTopic {
     pub(super) partitions: i32,
     /// Only if the resource says it.
     pub(super) replication_factor: Option<i32>,
+    /// What a new topic gets otherwise, by the brokers that the Cluster resource asks for. They may not all have joined.
+    pub(super) replication_factor_default: i32,
     /// All of it: what is absent shall have the default.
     pub(super) config: v1::TopicConfig,
     /// Whether the cluster has a tier.
@@ -81,15 +83,16 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
     let name = TopicName::parse(&topic.full_name(), own)
         .map_err(|error| invalid(format!("spec.topicName: {error}; set another topicName")))?;
     let brokers = cluster.spec.replicas;
+    let s = if brokers == 1 { "" } else { "s" };
     if let Some(factor) = spec.replication_factor.filter(|factor| *factor > brokers) {
         return Err(invalid(format!(
-            "spec.replicationFactor is {factor}, but Cluster {cluster_name} has {brokers} broker; \
-             unset it to have as many replicas as the cluster can give"
+            "spec.replicationFactor is {factor}, but Cluster {cluster_name} has {brokers} broker{s}; \
+             unset it, lower it to {brokers}, or raise spec.replicas of the Cluster"
         )));
     }
     if let Some(least) = spec.min_in_sync_replicas.filter(|least| *least > brokers) {
         return Err(invalid(format!(
-            "spec.minInSyncReplicas is {least}, but Cluster {cluster_name} has {brokers} broker, so \
+            "spec.minInSyncReplicas is {least}, but Cluster {cluster_name} has {brokers} broker{s}, so \
              that no batch could be stored; unset it or lower it to {brokers}"
         )));
     }
@@ -98,7 +101,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
         let message = format!("Cluster {cluster_name} is paused: unset its spec.paused to go on");
         return Err(stalled(Reason::Paused, message));
     }
-    let Whereabouts::At(endpoint) = &found.brokers else {
+    let Some(endpoint) = found.brokers.endpoint() else {
         let message = format!(
             "Cluster {cluster_name} does not serve yet; `kubectl get clusters.headwater.dev \
              {cluster_name} -n {cluster_namespace} -o wide` says why"
@@ -110,6 +113,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
         name: name.as_str().to_owned(),
         partitions: spec.partitions,
         replication_factor: spec.replication_factor,
+        replication_factor_default: brokers.min(REPLICATION_FACTOR_DEFAULT as i32),
         config,
         has_tier: cluster.spec.tier.is_some(),
     })

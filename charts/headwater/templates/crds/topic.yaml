@@ -172,8 +172,8 @@ spec:
                 type: integer
               replicationFactor:
                 description: |-
-                  How many brokers hold each partition. Unset: the cluster's rule, shown in
-                  `status.effective`.
+                  How many brokers hold each partition. Can be changed on a live topic, see `status.plan`.
+                  Unset: a new topic gets 3, or one for each broker of a smaller cluster, and keeps that number.
                 format: int32
                 maximum: 15.0
                 minimum: 1.0
@@ -340,6 +340,42 @@ spec:
                 format: int32
                 nullable: true
                 type: integer
+              plan:
+                description: |-
+                  A change of the replication factor that is under way or recommended. It is written before
+                  any data moves, and removed when all replicas are in sync.
+                nullable: true
+                properties:
+                  bytes:
+                    description: Bytes to copy between brokers. Segments that are only in the tier are not copied.
+                    format: int64
+                    type: integer
+                  from:
+                    description: The replication factor before.
+                    format: int32
+                    type: integer
+                  minutes:
+                    description: Estimated minutes of copying, at an assumed 50 MiB a second.
+                    format: int64
+                    type: integer
+                  requested:
+                    description: Whether `spec.replicationFactor` asks for it. Otherwise it is a recommendation.
+                    type: boolean
+                  risk:
+                    description: What can go wrong during or after the change.
+                    type: string
+                  to:
+                    description: The replication factor afterwards.
+                    format: int32
+                    type: integer
+                required:
+                - bytes
+                - from
+                - minutes
+                - requested
+                - risk
+                - to
+                type: object
               problemPartitions:
                 description: The first 16 partitions that are not in sync.
                 items:

@@ -6,14 +6,14 @@ mod stateful_set;
 
 use std::collections::BTreeMap;
 
-use headwater_crds::Cluster;
+use headwater_crds::{BROKERS_MAX, Cluster};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, ServiceAccount};
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use kube::Resource as _;
+use kube::{Resource as _, ResourceExt as _};
 use serde_json::Value;
 
 pub(super) use self::pod::digest;
@@ -24,6 +24,8 @@ use super::validate::ValidCluster;
 pub(super) const INSTANCE_LABEL: &str = "app.kubernetes.io/instance";
 /// Selects every child of every Cluster.
 pub(super) const MANAGED_SELECTOR: &str = "app.kubernetes.io/managed-by=headwater-operator";
+/// Label with the zone of a node.
+pub(super) const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
 /// Who manages the children.
 const MANAGED_BY: &str = "headwater-operator";
 /// Name of the volume, and first part of the claim's name.
@@ -35,19 +37,26 @@ const CONFIGURATION_FILE: &str = "broker.yaml";
 const CLIENT_PORT: i32 = 7650;
 /// Port of Kafka clients.
 const KAFKA_PORT: i32 = 9092;
-/// Port of the operator and, later, of peers.
+/// Port of the operator and of peers.
 const INTERNAL_PORT: i32 = super::dereference::INTERNAL_PORT as i32;
 /// Port of metrics and health.
 const HTTP_PORT: i32 = 7680;
 
-/// Name of the broker's pod.
-pub(super) fn pod_name(cluster: &str) -> String {
-    format!("{cluster}-0")
+/// Names of all pods that a cluster can have, by ordinal.
+pub(super) fn pod_names(cluster: &str) -> impl Iterator<Item = String> {
+    (0..BROKERS_MAX).map(move |ordinal| format!("{cluster}-{ordinal}"))
 }
 
-/// Name of the claim that the StatefulSet's controller makes for that pod.
-pub(super) fn claim_name(cluster: &str) -> String {
-    format!("{VOLUME}-{}", pod_name(cluster))
+/// Name of the claim that the StatefulSet's controller makes for a pod.
+pub(super) fn claim_name(pod: &str) -> String {
+    format!("{VOLUME}-{pod}")
+}
+
+/// Where other brokers reach a pod, whatever its IP address is.
+pub(super) fn internal_address(cluster: &Cluster, pod: &str) -> String {
+    let service = network::headless_name(&cluster.name_any());
+    let namespace = cluster.namespace().unwrap_or_default();
+    format!("{pod}.{service}.{namespace}.svc:{INTERNAL_PORT}")
 }
 
 /// Selects the pods and claims of a cluster.
@@ -85,11 +94,11 @@ fn labels(cluster: &str) -> BTreeMap<String, String> {
 }
 
 /// Names and labels of a child that goes with the Cluster.
-fn metadata(cluster: &Cluster, valid: &ValidCluster, name: &str) -> ObjectMeta {
+fn metadata(cluster: &Cluster, name: &str) -> ObjectMeta {
     ObjectMeta {
         name: Some(name.to_owned()),
-        namespace: Some(valid.namespace.clone()),
-        labels: Some(labels(&valid.name)),
+        namespace: cluster.namespace(),
+        labels: Some(labels(&cluster.name_any())),
         owner_references: cluster.controller_owner_ref(&()).map(|owner| vec![owner]),
         ..ObjectMeta::default()
     }
@@ -107,8 +116,8 @@ fn unless_empty<K, V>(map: BTreeMap<K, V>) -> Option<BTreeMap<K, V>> {
     (!map.is_empty()).then_some(map)
 }
 
-/// Every child but the StatefulSet, which needs more than the resource, in the order in which they
-/// are applied.
+/// Every child but the StatefulSet and the disruption budget, which need more than the resource, in
+/// the order in which they are applied.
 pub(super) fn around_the_pod(
     cluster: &Cluster,
     valid: &ValidCluster,
@@ -119,7 +128,6 @@ pub(super) fn around_the_pod(
         serde_json::to_value(network::client_service(cluster, valid))?,
         serde_json::to_value(network::headless_service(cluster, valid))?,
         serde_json::to_value(network::policy(cluster, valid))?,
-        serde_json::to_value(disruption_budget(cluster, valid))?,
     ])
 }
 
@@ -129,7 +137,7 @@ fn service_account(cluster: &Cluster, valid: &ValidCluster) -> ServiceAccount {
     ServiceAccount {
         metadata: ObjectMeta {
             annotations: unless_empty(pod.service_account_annotations),
-            ..metadata(cluster, valid, &valid.name)
+            ..metadata(cluster, &valid.name)
         },
         automount_service_account_token: Some(false),
         ..ServiceAccount::default()
@@ -139,20 +147,20 @@ fn service_account(cluster: &Cluster, valid: &ValidCluster) -> ServiceAccount {
 fn config_map(cluster: &Cluster, valid: &ValidCluster) -> ConfigMap {
     let file = (CONFIGURATION_FILE.to_owned(), valid.configuration.clone());
     ConfigMap {
-        metadata: metadata(cluster, valid, &valid.name),
+        metadata: metadata(cluster, &valid.name),
         data: Some(BTreeMap::from([file])),
         ..ConfigMap::default()
     }
 }
 
-/// With one broker there is no quorum to ask: a drain of its node may take it, and it comes back
-/// elsewhere. A broker that does not serve may always be taken.
-fn disruption_budget(cluster: &Cluster, valid: &ValidCluster) -> PodDisruptionBudget {
+/// Allows the eviction of one broker, or of none. A pod that is not ready may always be evicted.
+pub(super) fn disruption_budget(cluster: &Cluster, allows_one: bool) -> PodDisruptionBudget {
+    let name = cluster.name_any();
     PodDisruptionBudget {
-        metadata: metadata(cluster, valid, &valid.name),
+        metadata: metadata(cluster, &name),
         spec: Some(PodDisruptionBudgetSpec {
-            max_unavailable: Some(IntOrString::Int(1)),
-            selector: Some(label_selector(&valid.name)),
+            max_unavailable: Some(IntOrString::Int(allows_one.into())),
+            selector: Some(label_selector(&name)),
             unhealthy_pod_eviction_policy: Some("AlwaysAllow".to_owned()),
             ..PodDisruptionBudgetSpec::default()
         }),

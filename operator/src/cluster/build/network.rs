@@ -41,7 +41,7 @@ pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service
     Service {
         metadata: ObjectMeta {
             annotations: super::unless_empty(asked.annotations),
-            ..super::metadata(cluster, valid, &valid.name)
+            ..super::metadata(cluster, &valid.name)
         },
         spec: Some(ServiceSpec {
             type_: Some(kind.to_owned()),
@@ -60,7 +60,7 @@ pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service
 /// Gives every broker a name of its own, ready or not: brokers find each other before they serve.
 pub(super) fn headless_service(cluster: &Cluster, valid: &ValidCluster) -> Service {
     Service {
-        metadata: super::metadata(cluster, valid, &headless_name(&valid.name)),
+        metadata: super::metadata(cluster, &headless_name(&valid.name)),
         spec: Some(ServiceSpec {
             cluster_ip: Some("None".to_owned()),
             publish_not_ready_addresses: Some(true),
@@ -117,7 +117,7 @@ pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
         clients.push(operator.clone());
     }
     NetworkPolicy {
-        metadata: super::metadata(cluster, valid, &valid.name),
+        metadata: super::metadata(cluster, &valid.name),
         spec: Some(NetworkPolicySpec {
             pod_selector: Some(super::label_selector(&valid.name)),
             policy_types: Some(vec!["Ingress".to_owned()]),

@@ -210,7 +210,7 @@ fn pull_secrets(image: &ImageSpec) -> Option<Vec<LocalObjectReference>> {
 
 /// Brokers of a cluster on different zones and nodes where that is possible.
 fn spread_out(cluster: &str) -> Vec<TopologySpreadConstraint> {
-    ["topology.kubernetes.io/zone", "kubernetes.io/hostname"]
+    [super::ZONE_LABEL, "kubernetes.io/hostname"]
         .map(|key| TopologySpreadConstraint {
             max_skew: 1,
             topology_key: key.to_owned(),

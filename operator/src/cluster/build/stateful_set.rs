@@ -1,4 +1,4 @@
-//! The StatefulSet: one pod with one claim. It never restarts anything by itself.
+//! The StatefulSet: a pod and a claim for each broker. It never restarts anything by itself.
 
 use std::collections::BTreeMap;
 
@@ -25,9 +25,9 @@ pub(in crate::cluster) fn stateful_set(
 ) -> StatefulSet {
     let keep = || Some("Retain".to_owned());
     StatefulSet {
-        metadata: super::metadata(cluster, valid, &valid.name),
+        metadata: super::metadata(cluster, &valid.name),
         spec: Some(StatefulSetSpec {
-            replicas: Some(cluster.spec.replicas),
+            replicas: Some(valid.pods),
             service_name: Some(headless_name(&valid.name)),
             selector: super::label_selector(&valid.name),
             pod_management_policy: Some("Parallel".to_owned()),

@@ -6,7 +6,8 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
-use crate::cluster::dereference::InternalSecret;
+use crate::cluster::dereference::{Found, InternalSecret};
+use crate::cluster::slot::Slot;
 use crate::cluster::{claims, identity, restart};
 
 const OURS: &str = "11111111-2222-4333-8444-555555555555";
@@ -133,28 +134,38 @@ fn a_pod_of_an_older_template_is_evicted_by_its_uid_and_no_other() {
     let old = pod(json!({
         "name": "demo-0", "uid": "u", "labels": {"controller-revision-hash": "demo-1"},
     }));
-    let evict = restart::Step::Evict {
+    let plan = |set: StatefulSet, pod: Option<&Pod>| {
+        let slots = vec![Slot {
+            pod: pod.cloned(),
+            ..Slot::default()
+        }];
+        restart::plan(
+            &set,
+            &Found {
+                slots,
+                ..Found::default()
+            },
+        )
+    };
+    let evict = restart::Step::Evict(restart::Eviction {
         pod: "demo-0".to_owned(),
         uid: "u".to_owned(),
-    };
-    assert_eq!(restart::plan(&set(2, 2, "demo-2"), Some(&old)), evict);
+        change: "a changed configuration or pod".to_owned(),
+        token_for: None,
+    });
+    assert_eq!(plan(set(2, 2, "demo-2"), Some(&old)), evict);
     assert_eq!(
-        restart::plan(&set(2, 2, "demo-1"), Some(&old)),
+        plan(set(2, 2, "demo-1"), Some(&old)),
         restart::Step::Nothing
     );
-    assert_eq!(
-        restart::plan(&set(3, 2, "demo-1"), Some(&old)),
-        restart::Step::Wait
-    );
-    assert_eq!(
-        restart::plan(&set(2, 2, "demo-2"), None),
-        restart::Step::Nothing
-    );
+    let unseen = plan(set(3, 2, "demo-1"), Some(&old));
+    assert!(matches!(unseen, restart::Step::Hold(verdict) if verdict.reason() == Reason::Applying));
+    assert_eq!(plan(set(2, 2, "demo-2"), None), restart::Step::Nothing);
     let leaving = pod(json!({
         "name": "demo-0", "uid": "u", "deletionTimestamp": "2026-01-01T00:00:00Z",
     }));
     assert_eq!(
-        restart::plan(&set(2, 2, "demo-2"), Some(&leaving)),
+        plan(set(2, 2, "demo-2"), Some(&leaving)),
         restart::Step::Nothing
     );
 }

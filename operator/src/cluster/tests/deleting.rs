@@ -1,10 +1,9 @@
 //! What a Cluster takes with it, and what it must not.
 
 use headwater_crds::Cluster;
-use kube::api::Api;
 use serde_json::{Value, json};
 
-use crate::cluster::{build, delete};
+use crate::cluster::{build, reconcile_once};
 use crate::fake::{Log, context, deleted_cluster};
 
 const CLUSTER: &str = "/apis/headwater.dev/v1alpha1/namespaces/headwater/clusters/demo";
@@ -43,10 +42,7 @@ async fn look(now: Option<Cluster>, mut objects: Vec<(&str, Value)>) -> Log {
         .into_iter()
         .map(|(path, object)| (path.to_owned(), object));
     let (context, log) = context(objects.collect());
-    let api = Api::namespaced(context.client.clone(), "headwater");
-    delete::delete(&context, &api, &deleted_cluster())
-        .await
-        .unwrap();
+    reconcile_once(&deleted_cluster(), &context).await.unwrap();
     log
 }
 

@@ -8,6 +8,7 @@ use super::{MINIMAL, build, cluster, settings, valid};
 use crate::cluster::claims::{self, Step};
 use crate::cluster::dereference::Found;
 use crate::cluster::disk;
+use crate::cluster::slot::Slot;
 use crate::cluster::validate::validate;
 use crate::fake::context;
 
@@ -38,7 +39,10 @@ async fn resized(claim: PersistentVolumeClaim, before: &str, size: &str) -> (Vec
     let (context, log) = context(vec![(CLAIM.to_owned(), json!(claim))]);
     let earlier = sized(before);
     let found = Found {
-        claim: Some(claim),
+        slots: vec![Slot {
+            claim: Some(claim),
+            ..Slot::default()
+        }],
         stateful_set: Some(build::stateful_set(&earlier, &valid(&earlier), before)),
         ..Found::default()
     };
@@ -53,7 +57,7 @@ async fn resized(claim: PersistentVolumeClaim, before: &str, size: &str) -> (Vec
 #[test]
 fn a_claim_asks_for_what_the_volume_lacks() {
     let check = |requested, capacity, wanted, expected| {
-        let step = claims::plan(Some(&claim(requested, capacity)), Some("1Gi"), wanted);
+        let step = claims::plan(&claim(requested, capacity), Some("1Gi"), wanted);
         assert_eq!(step, expected, "{requested} {capacity} {wanted}");
     };
     let ask = |from: &str, size: &str, capacity: &str| Step::Ask {
@@ -79,10 +83,9 @@ fn a_claim_asks_for_what_the_volume_lacks() {
     check("9Gi", "1Gi", "1Gi", Step::Nothing);
     let capacity = capacity();
     check("9Gi", "1Gi", "2Gi", Step::Growing { capacity });
-    assert_eq!(claims::plan(None, None, "1Gi"), Step::Nothing);
     let unbound = json!({"spec": {"resources": {"requests": {"storage": "1Gi"}}}, "status": {}});
     let unbound = serde_json::from_value(unbound).unwrap();
-    assert_eq!(claims::plan(Some(&unbound), None, "2Gi"), Step::Nothing);
+    assert_eq!(claims::plan(&unbound, None, "2Gi"), Step::Nothing);
 }
 
 #[tokio::test]
@@ -137,7 +140,10 @@ fn a_class_is_held_against_the_volume_that_there_is() {
         let mut declared = sized("1Gi");
         declared.spec.storage.class_name = class.map(str::to_owned);
         let found = Found {
-            claim,
+            slots: vec![Slot {
+                claim,
+                ..Slot::default()
+            }],
             ..Found::default()
         };
         let verdict = validate(&declared, &found, &settings()).map(|_| ());
@@ -176,7 +182,7 @@ async fn only_a_claim_that_would_get_an_empty_volume_is_made_anew() {
     assert!(claims::is_vacant(&vacant) && !claims::is_vacant(&restored));
 
     let (context, log) = context(vec![(CLAIM.to_owned(), json!(vacant))]);
-    disk::discard_vacant(&context, &sized("1Gi"), &vacant)
+    disk::discard(&context, &sized("1Gi"), &vacant)
         .await
         .unwrap();
     let writes = log.writes();

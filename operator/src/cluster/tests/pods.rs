@@ -5,19 +5,19 @@ use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse};
 use serde_json::{Value, json};
 
 use crate::brokers::BrokerError;
-use crate::cluster::dereference::Found;
 use crate::cluster::observe::obstacle;
+use crate::cluster::slot::Slot;
 
-fn found(status: Value, broker: Option<BrokerState>) -> Found {
+fn found(status: Value, broker: Option<BrokerState>) -> Slot {
     let pod = json!({"metadata": {"name": "demo-0"}, "status": status});
     let broker = broker.map(|state| GetBrokerResponse {
         state: state.into(),
         ..GetBrokerResponse::default()
     });
-    Found {
+    Slot {
         pod: Some(serde_json::from_value(pod).unwrap()),
         broker,
-        ..Found::default()
+        ..Slot::default()
     }
 }
 
@@ -28,7 +28,7 @@ fn container(state: Value, last: Value) -> Value {
     }]})
 }
 
-fn check(found: &Found, reason: Reason, words: &[&str]) {
+fn check(found: &Slot, reason: Reason, words: &[&str]) {
     let verdict = obstacle(found).unwrap();
     assert!(
         matches!(verdict, Verdict::Reconciling { .. }),
@@ -122,7 +122,7 @@ fn a_broker_on_its_way_says_where_it_is() {
     let mut silent = found(running(), None);
     silent.silence = Some(BrokerError::Unreachable("no route".to_owned()));
     check(&silent, Reason::BrokerNotReady, &["no route"]);
-    check(&Found::default(), Reason::BrokerNotReady, &["StatefulSet"]);
+    check(&Slot::default(), Reason::BrokerNotReady, &["StatefulSet"]);
 }
 
 #[test]

@@ -155,7 +155,7 @@ fn the_status_keeps_the_bucket_that_is_in_use() {
         bucket: Some("s3://logs".to_owned()),
         ..found()
     };
-    let paused = Outcome::refused(crate::cluster::validate::paused());
+    let paused = Outcome::of(crate::cluster::validate::paused());
     let status = status(&ClusterStatus::default(), &declared, &paused, &found);
     assert_eq!(status.tier.as_deref(), Some("s3://logs"));
 }

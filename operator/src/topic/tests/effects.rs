@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::{actual, found, topic, valid};
 use crate::brokers::{Answer, BrokerEndpoint, BrokerError, Brokers};
 use crate::context::{Context, Settings};
-use crate::fake::{Log, server};
+use crate::fake::{Log, server, unasked};
 use crate::metrics::Metrics;
 use crate::topic::converge;
 use crate::topic::validate::validate;
@@ -50,16 +50,28 @@ fn answer<T: Send + 'static>(value: T) -> Answer<T> {
     async { Ok(value) }.boxed()
 }
 
-fn unasked<T: Send + 'static>() -> Answer<T> {
-    async { Err(BrokerError::Unreachable("nobody asks that".to_owned())) }.boxed()
-}
-
 impl Brokers for Fake {
     fn describe(&self, _: &BrokerEndpoint) -> Answer<internal::GetBrokerResponse> {
         unasked()
     }
 
     fn form(&self, _: &BrokerEndpoint, _: Uuid, _: String) -> Answer<i32> {
+        unasked()
+    }
+
+    fn join(&self, _: &BrokerEndpoint, _: internal::JoinClusterRequest) -> Answer<()> {
+        unasked()
+    }
+
+    fn members(&self, _: &BrokerEndpoint) -> Answer<internal::GetMembersResponse> {
+        unasked()
+    }
+
+    fn change_members(
+        &self,
+        _: &BrokerEndpoint,
+        _: internal::change_members_request::Change,
+    ) -> Answer<()> {
         unasked()
     }
 

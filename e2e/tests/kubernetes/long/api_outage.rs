@@ -1,0 +1,135 @@
+//! A failover needs neither the operator nor the API server.
+
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use headwater_client::{Client, ClientConfig, ProducerConfig, ProducerRecord};
+use headwater_crds::{Cluster, Topic};
+use headwater_e2e::History;
+use headwater_e2e::kubernetes::{ApiOutage, Kubernetes, NAMESPACE, expect_intact, kubectl, topic};
+use k8s_openapi::api::core::v1::{Node, Service};
+use kube::api::ListParams;
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::several::{PARTITIONS, Several};
+
+/// How long the API server is away before the leader dies, and after that.
+const HALF_OUTAGE: Duration = Duration::from_secs(60);
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_dies_while_the_api_server_is_away_stops_no_records() {
+    let needs = ", nodes on this machine, root, and commands that stop and start the API server";
+    let Some(kube) = Kubernetes::start(needs).await else {
+        return;
+    };
+    let Some(mut outage) = ApiOutage::from_env() else {
+        return;
+    };
+    let three = Several::start(&kube, "outage", "replicas: 3, service: {type: NodePort}").await;
+    // A forwarded port leads through the API server; this does not.
+    let client = connect(&kube, &node_port(&kube, "outage").await).await;
+    let leader = process_of(&three.leader(&client).await);
+    let (pods, restarts) = (three.pod_uids().await, kube.operator_restarts().await);
+
+    outage.begin();
+    let kill = async {
+        tokio::time::sleep(HALF_OUTAGE).await;
+        kill_process(leader, Signal::KILL).unwrap();
+    };
+    let name = three.topic();
+    let ((history, gap), ()) = tokio::join!(produce_for(&client, &name, 2 * HALF_OUTAGE), kill);
+    outage.end();
+    let back = Instant::now();
+    kube.apply(NAMESPACE, &topic("after", "{clusterRef: {name: outage}}"))
+        .await
+        .unwrap();
+    kube.ready::<Topic>(NAMESPACE, "after").await;
+    kube.ready::<Cluster>(NAMESPACE, "outage").await;
+    eprintln!(
+        "longest gap in produce: {gap:.1?}; converged {:.1?} after the outage",
+        back.elapsed()
+    );
+
+    expect_intact(&client, &name, &history).await;
+    assert_eq!(three.pod_uids().await, pods, "a pod was replaced");
+    assert_eq!(
+        kube.operator_restarts().await,
+        restarts,
+        "the operator ended"
+    );
+    pods_find_new_services(&kube).await;
+    three.discard().await;
+}
+
+/// Sends one record after the other, to all partitions in turn. Gives the longest wait for an acknowledgement too.
+async fn produce_for(client: &Client, topic: &str, time: Duration) -> (History, Duration) {
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    let (start, mut history, mut gap) = (Instant::now(), History::default(), Duration::ZERO);
+    for number in (0..).take_while(|_| start.elapsed() < time) {
+        let (value, sent) = (Bytes::from(format!("{number}")), Instant::now());
+        let record = ProducerRecord::new(topic, value.clone()).partition(number % PARTITIONS);
+        let stored = producer.send(record).await.unwrap().await.unwrap();
+        gap = gap.max(sent.elapsed());
+        history.acked(stored.partition, stored.offset.unwrap(), value);
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    assert!(gap < HALF_OUTAGE / 2, "produce stood still for {gap:?}");
+    (history, gap)
+}
+
+/// The process of a pod's broker: without the API server only a signal reaches it.
+fn process_of(pod: &str) -> Pid {
+    let mut processes = std::fs::read_dir("/proc").unwrap().flatten();
+    let broker = processes.find_map(|process| {
+        let path = process.path();
+        let is_broker = std::fs::read_link(path.join("exe"))
+            .ok()?
+            .ends_with("headwater-broker");
+        let is_it = is_broker
+            && std::fs::read_to_string(path.join("root/etc/hostname"))
+                .ok()?
+                .trim()
+                == pod;
+        Pid::from_raw(process.file_name().to_str()?.parse().ok()?).filter(|_| is_it)
+    });
+    broker.expect("the pod runs on this machine")
+}
+
+/// DNS and the nodes' proxies ask for the API server ever more rarely while it is away, and learn of a new Service up to
+/// a minute and a half after its return. The tests that follow rely on theirs.
+async fn pods_find_new_services(kube: &Kubernetes) {
+    let service = "{apiVersion: v1, kind: Service, metadata: {name: after-outage}, spec: \
+                   {selector: {app.kubernetes.io/instance: outage}, ports: [{port: 7650}]}}";
+    kube.apply(NAMESPACE, service).await.unwrap();
+    let endpoint = format!("--endpoint=after-outage.{NAMESPACE}.svc:7650");
+    let ask = ["headwater", "topic", "list", "--timeout=5s", &endpoint];
+    let command = [
+        &["exec", "--namespace", NAMESPACE, "outage-0", "--"],
+        &ask[..],
+    ]
+    .concat();
+    let asked = async || kubectl(&command).succeeded().then_some(());
+    kube.eventually("a pod reaches a new Service", asked).await;
+    kube.delete::<Service>(NAMESPACE, "after-outage").await;
+}
+
+/// Where a node leads to the Service of a Cluster.
+async fn node_port(kube: &Kubernetes, cluster: &str) -> String {
+    let service: Service = kube.get(NAMESPACE, cluster).await;
+    let ports = service.spec.unwrap().ports.unwrap();
+    let port = ports.iter().find(|port| port.port == 7650).unwrap();
+    let nodes = kube.everywhere::<Node>().list(&ListParams::default()).await;
+    let status = nodes.unwrap().items.swap_remove(0).status.unwrap();
+    let addresses = status.addresses.unwrap();
+    let address = addresses
+        .iter()
+        .find(|address| address.type_ == "InternalIP");
+    format!("{}:{}", address.unwrap().address, port.node_port.unwrap())
+}
+
+/// A node takes a moment to know where a Service leads.
+async fn connect(kube: &Kubernetes, endpoint: &str) -> Client {
+    let connect = async || Client::connect(ClientConfig::new(endpoint)).await.ok();
+    kube.eventually("the node leads to the broker", connect)
+        .await
+}

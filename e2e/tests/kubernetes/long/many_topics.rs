@@ -1,0 +1,21 @@
+//! Many Topics on three brokers.
+
+use headwater_e2e::kubernetes::Kubernetes;
+
+use crate::figures::{many_topics, quiet};
+use crate::several::Several;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_thousand_topics_become_ready_and_the_operator_falls_silent() {
+    let Some(kube) = Kubernetes::start("").await else {
+        return;
+    };
+    let three = Several::start(&kube, "thousand", "replicas: 3").await;
+    let (applied, ready) = many_topics(&kube, "thousand", 1_000).await;
+    quiet(&kube).await;
+    let memory = kube.operator_memory_bytes().await >> 20;
+    eprintln!(
+        "1,000 Topics: applied after {applied:.1?}, all Ready after {ready:.1?}; the operator has {memory} MiB"
+    );
+    three.discard().await;
+}

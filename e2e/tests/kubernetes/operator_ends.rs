@@ -1,0 +1,90 @@
+//! An operator may stop at any time: what it misses is made up for.
+
+use std::time::{Duration, Instant};
+
+use headwater_crds::Topic;
+use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, SHARED, cluster, topic};
+use headwater_e2e::seed;
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+
+/// How an operator ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum End {
+    /// Its pod is deleted, with no time to stop.
+    Deleted,
+    /// It loses its Lease, and stops on the spot with everything half done.
+    Deposed,
+}
+
+const ENDS: [End; 3] = [End::Deposed, End::Deleted, End::Deleted];
+const TOPICS: u32 = 20;
+/// An operator notices within 2 s that the Lease is another's, so that work must last longer.
+const PAUSE_DEPOSED: Duration = Duration::from_millis(130);
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_operator_that_ends_in_the_middle_of_its_work_is_followed_by_one_that_finishes_it() {
+    let Some(kube) = Kubernetes::start("").await else {
+        return;
+    };
+    let mut rng = StdRng::seed_from_u64(seed());
+    kube.shared().await;
+    let restarts = kube.operator_restarts().await;
+    for (round, end) in ENDS.into_iter().enumerate() {
+        let start = Instant::now();
+        let spec = format!("{{clusterRef: {{name: {SHARED}}}, partitions: 2}}");
+        let name = |number: u32| format!("ended-{round}-{number}");
+        let new = format!("ended-{round}");
+        if end == End::Deposed {
+            kube.depose_operator().await;
+        }
+        for number in 0..TOPICS {
+            let topic = topic(&name(number), &spec);
+            kube.apply(NAMESPACE, &topic).await.unwrap();
+            if number == TOPICS / 2 {
+                let disk = "{storage: {size: 1Gi}}";
+                kube.apply(NAMESPACE, &cluster(&new, disk)).await.unwrap();
+            }
+            if end == End::Deposed {
+                tokio::time::sleep(PAUSE_DEPOSED).await;
+            }
+        }
+        if end == End::Deleted {
+            tokio::time::sleep(Duration::from_millis(rng.random_range(0..200))).await;
+            kube.kill_operator().await;
+        }
+        for number in 0..TOPICS {
+            kube.ready::<Topic>(NAMESPACE, &name(number)).await;
+        }
+        // A cluster is formed once, whoever of the two operators did it.
+        let id = kube.cluster_id(&new).await;
+        let secret = kube.secret(&new).await;
+        let formed = (&secret["clusterId"], secret["formed"].as_str());
+        assert_eq!(formed, (&id, "true"));
+        let took = start.elapsed();
+        eprintln!("operator {end:?} among {TOPICS} Topics and a Cluster: all ready after {took:?}");
+        if end == End::Deposed {
+            assert_eq!(
+                kube.operator_restarts().await,
+                restarts,
+                "its process ended"
+            );
+        }
+        kube.discard_cluster(&new).await;
+    }
+    each_topic_is_there_once(&kube).await;
+}
+
+async fn each_topic_is_there_once(kube: &Kubernetes) {
+    let forward = kube.forward(SHARED).await;
+    let admin = forward.client().await.admin();
+    let mut topics = admin.list_topics(Some(NAMESPACE)).await.unwrap();
+    topics.retain(|topic| topic.name.contains("/ended-"));
+    assert_eq!(topics.len(), ENDS.len() * TOPICS as usize);
+    for found in topics {
+        assert_eq!(found.partitions, 2, "{}", found.name);
+        let (_, name) = found.name.split_once('/').unwrap();
+        kube.delete::<Topic>(NAMESPACE, name).await;
+        admin.delete_topic(&found.name, None).await.unwrap();
+    }
+}

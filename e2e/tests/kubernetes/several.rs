@@ -1,0 +1,165 @@
+//! A Cluster of several brokers with one Topic of the same name, and what tests do with it.
+
+use std::time::{Duration, Instant};
+
+use headwater_client::Client;
+use headwater_crds::{BrokerStatus, Cluster, Topic};
+use headwater_e2e::Load;
+use headwater_e2e::kubernetes::{
+    Judged as _, Kubernetes, NAMESPACE, cluster, expect_intact, kubectl, topic, uid,
+};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use serde_json::{Value, json};
+
+pub(crate) const PARTITIONS: u32 = 6;
+
+pub(crate) struct Several<'a> {
+    pub(crate) kube: &'a Kubernetes,
+    pub(crate) name: &'static str,
+}
+
+impl<'a> Several<'a> {
+    /// Applies both resources at once, as from one file. `spec` has the Cluster's fields beside its storage.
+    pub(crate) async fn start(kube: &'a Kubernetes, name: &'static str, spec: &str) -> Several<'a> {
+        let start = Instant::now();
+        let both = cluster(name, &format!("{{storage: {{size: 1Gi}}, {spec}}}"))
+            + &topic(
+                name,
+                &format!("{{clusterRef: {{name: {name}}}, partitions: {PARTITIONS}}}"),
+            );
+        kube.apply(NAMESPACE, &both).await.unwrap();
+        kube.ready::<Topic>(NAMESPACE, name).await;
+        kube.ready::<Cluster>(NAMESPACE, name).await;
+        eprintln!("{name}: ready after {:.1?}", start.elapsed());
+        Several { kube, name }
+    }
+
+    pub(crate) fn topic(&self) -> String {
+        format!("{NAMESPACE}/{}", self.name)
+    }
+
+    pub(crate) fn load(&self, client: &Client) -> Load {
+        Load::start_gently(
+            client,
+            &self.topic(),
+            PARTITIONS,
+            1,
+            Duration::from_millis(20),
+        )
+    }
+
+    /// Ends a load. No record has failed, and each is there once.
+    pub(crate) async fn finish(&self, client: &Client, load: Load) {
+        let history = load.finish().await;
+        eprintln!(
+            "{}: {} records acknowledged",
+            self.name,
+            history.acked_count()
+        );
+        assert!(history.acked_count() > 100 && history.unknown_count() == 0);
+        expect_intact(client, &self.topic(), &history).await;
+    }
+
+    /// Patches the Cluster's spec.
+    pub(crate) async fn ask(&self, spec: Value) {
+        self.kube
+            .patch::<Cluster>(NAMESPACE, self.name, json!({"spec": spec}))
+            .await;
+    }
+
+    /// The same, and waits until it is done.
+    pub(crate) async fn change(&self, spec: Value) {
+        let start = Instant::now();
+        self.ask(spec.clone()).await;
+        self.kube.ready::<Cluster>(NAMESPACE, self.name).await;
+        eprintln!("{}: {spec} took {:.1?}", self.name, start.elapsed());
+    }
+
+    /// Patches the Topic's spec, and waits until it is done.
+    pub(crate) async fn change_topic(&self, spec: Value) -> Topic {
+        self.kube
+            .patch::<Topic>(NAMESPACE, self.name, json!({"spec": spec}))
+            .await;
+        self.kube.ready(NAMESPACE, self.name).await
+    }
+
+    /// Scales, and checks that each broker holds replicas and that no claim is left over.
+    pub(crate) async fn scale(&self, client: &Client, replicas: usize) {
+        self.change(json!({"replicas": replicas})).await;
+        let brokers = client.admin().brokers().await.unwrap();
+        assert!(
+            brokers.len() == replicas && brokers.iter().all(|broker| broker.replicas > 0),
+            "{brokers:#?}"
+        );
+        let claims = async || {
+            (self
+                .kube
+                .of_cluster::<PersistentVolumeClaim>(self.name)
+                .await
+                .len()
+                == replicas)
+                .then_some(())
+        };
+        self.kube
+            .eventually("there is one claim for each broker", claims)
+            .await;
+    }
+
+    pub(crate) async fn pod_uids(&self) -> Vec<String> {
+        let pods = self.kube.of_cluster::<Pod>(self.name).await;
+        pods.iter().map(uid).collect()
+    }
+
+    pub(crate) async fn brokers(&self) -> Vec<BrokerStatus> {
+        let cluster: Cluster = self.kube.get(NAMESPACE, self.name).await;
+        cluster.status.unwrap().brokers
+    }
+
+    /// The pod of the quorum's leader, which leads partitions too.
+    pub(crate) async fn leader(&self, client: &Client) -> String {
+        let leader = client.admin().quorum().await.unwrap().leader;
+        let mut brokers = self.brokers().await.into_iter();
+        brokers
+            .find(|broker| broker.broker_id == Some(leader))
+            .unwrap()
+            .pod
+    }
+
+    /// Deletes a claim and its pod, and waits for the new broker.
+    pub(crate) async fn lose_volume(&self, ordinal: usize) {
+        let lost = self.brokers().await.swap_remove(ordinal);
+        self.kube
+            .delete::<PersistentVolumeClaim>(NAMESPACE, lost.claim.as_ref().unwrap())
+            .await;
+        self.kube.delete::<Pod>(NAMESPACE, &lost.pod).await;
+        self.replaced(&lost).await;
+    }
+
+    /// Waits until a broker with a new id has taken a place, and all replicas are in sync.
+    pub(crate) async fn replaced(&self, lost: &BrokerStatus) {
+        let start = Instant::now();
+        let is_replaced = |cluster: &Cluster| {
+            let mut brokers = cluster.status.iter().flat_map(|status| &status.brokers);
+            cluster.is_ready()
+                && brokers.any(|now| now.pod == lost.pod && now.broker_id > lost.broker_id)
+        };
+        self.kube
+            .await_condition(NAMESPACE, self.name, "has a new broker", is_replaced)
+            .await;
+        eprintln!("{}: replaced after {:.1?}", lost.pod, start.elapsed());
+    }
+
+    pub(crate) async fn discard(self) {
+        let topics = format!("--field-selector=spec.clusterRef.name={}", self.name);
+        kubectl(&[
+            "delete",
+            "topics.headwater.dev",
+            "-n",
+            NAMESPACE,
+            "--wait=false",
+            &topics,
+        ])
+        .text();
+        self.kube.discard_cluster(self.name).await;
+    }
+}

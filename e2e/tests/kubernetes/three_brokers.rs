@@ -1,0 +1,119 @@
+//! The life of a cluster of three brokers, under one load through one forwarded port.
+
+use std::process::Command;
+
+use headwater_client::Client;
+use headwater_crds::{Cluster, Reason, Topic};
+use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, kubectl, topic};
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use kube::api::DeleteParams;
+use serde_json::json;
+
+use crate::several::Several;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volume() {
+    let Some(kube) = Kubernetes::share(", and kcat").await else {
+        return;
+    };
+    let zone = "topology.kubernetes.io/zone";
+    kubectl(&[
+        "label",
+        "nodes",
+        &format!("--selector=!{zone}"),
+        &format!("{zone}=e2e"),
+    ])
+    .text();
+    let three = Several::start(&kube, "three", "replicas: 3").await;
+    let declared: Topic = kube.ready(NAMESPACE, "three").await;
+    let effective = declared.status.unwrap().effective.unwrap();
+    assert_eq!(
+        (effective.replication_factor, effective.min_in_sync_replicas),
+        (3, 2)
+    );
+    kafka_round_trip(&kube).await;
+
+    let forward = kube.forward("three").await;
+    let client = forward.client().await;
+    let load = three.load(&client);
+    kill_leader(&three, &client).await;
+    roll(&three).await;
+    three.scale(&client, 4).await;
+    three.scale(&client, 3).await;
+    three.ask(json!({"replicas": 2})).await;
+    kube.not_ready_saying::<Cluster>(NAMESPACE, "three", Reason::ScaleInRefused, &three.topic())
+        .await;
+    three.change(json!({"replicas": 3})).await;
+    three.lose_volume(0).await;
+    three.finish(&client, load).await;
+
+    let brokers = client.admin().brokers().await.unwrap();
+    assert!(
+        brokers.len() == 3
+            && brokers
+                .iter()
+                .all(|broker| !broker.rack.is_empty() && broker.leaders > 0),
+        "{brokers:#?}"
+    );
+    three.discard().await;
+}
+
+/// An unmodified Kafka client writes to all leaders through one port, and reads as a group.
+async fn kafka_round_trip(kube: &Kubernetes) {
+    let declared = topic("by-kafka", "{clusterRef: {name: three}, partitions: 3}");
+    kube.apply(NAMESPACE, &declared).await.unwrap();
+    kube.ready::<Topic>(NAMESPACE, "by-kafka").await;
+    let _forward = kube.kubectl_forward_from(9092, "three", 9092).await;
+    let script = "for p in 0 1 2; do echo $p | kcat -b 127.0.0.1 -P -t by-kafka -p $p; done; \
+                  kcat -b 127.0.0.1 -X auto.offset.reset=earliest -c 3 -G readers by-kafka | sort";
+    let output = Command::new("timeout")
+        .args(["120", "sh", "-ec", script])
+        .output()
+        .unwrap();
+    assert_eq!(output.stdout, b"0\n1\n2\n", "{output:?}");
+}
+
+async fn kill_leader(three: &Several<'_>, client: &Client) {
+    budget_allows(three, 1).await;
+    let (leader, at_once) = (
+        three.leader(client).await,
+        DeleteParams::default().grace_period(0),
+    );
+    three
+        .kube
+        .delete_with::<Pod>(NAMESPACE, &leader, &at_once)
+        .await;
+    budget_allows(three, 0).await;
+    budget_allows(three, 1).await;
+}
+
+async fn budget_allows(three: &Several<'_>, pods: i32) {
+    let allows = |budget: &PodDisruptionBudget| {
+        budget.spec.as_ref().unwrap().max_unavailable == Some(IntOrString::Int(pods))
+    };
+    three
+        .kube
+        .await_condition(NAMESPACE, three.name, &format!("allows {pods}"), allows)
+        .await;
+}
+
+/// Each pod restarts, and never two at a time.
+async fn roll(three: &Several<'_>) {
+    let before = three.pod_uids().await;
+    let two_are_down = |cluster: &Cluster| cluster.status.as_ref().unwrap().ready_replicas < 2;
+    tokio::select! {
+        () = three.change(json!({"config": {"limits.connections_max": 500}})) => {}
+        cluster = three.kube.await_condition(NAMESPACE, three.name, "ends its rollout", two_are_down) => {
+            panic!("two brokers are down: {:#?}", cluster.status);
+        }
+    }
+    assert!(
+        three
+            .pod_uids()
+            .await
+            .iter()
+            .all(|uid| !before.contains(uid))
+    );
+}

@@ -1,0 +1,83 @@
+//! Applies the objects that a Cluster owns.
+
+use headwater_crds::{Cluster, Reason, Verdict};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use kube::api::{Api, DeleteParams};
+
+use super::dereference::Found;
+use super::disk::{self, Disk};
+use super::validate::ValidCluster;
+use super::{Error, build, claims};
+use crate::apply::{self, Ensured};
+use crate::context::Context;
+
+/// Applies every child but the disruption budget. A verdict instead of the StatefulSet says what is in the way.
+pub(super) async fn ensure_all(
+    context: &Context,
+    cluster: &Cluster,
+    valid: &ValidCluster,
+    found: &Found,
+    disk: &Disk,
+) -> Result<Result<StatefulSet, Verdict>, Error> {
+    for child in build::around_the_pod(cluster, valid)? {
+        if let Err(verdict) = ensure(context, cluster, &child).await? {
+            return Ok(Err(verdict));
+        }
+    }
+    let replacing = Verdict::Reconciling {
+        reason: Reason::ResizingClaim,
+        message: "the StatefulSet is replaced for the changed storage; the pods go on".to_owned(),
+    };
+    if let Some(set) = &found.stateful_set
+        && claims::is_another_template(
+            set,
+            &disk.template,
+            cluster.spec.storage.class_name.as_deref(),
+        )
+        && apply::whose(set, cluster) == apply::Whose::Ours
+    {
+        let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &valid.namespace);
+        if set.metadata.deletion_timestamp.is_none() {
+            let orphan = DeleteParams::orphan().preconditions(apply::uid_of(set));
+            api.delete(&valid.name, &orphan).await?;
+        }
+        // They are made again as the resource asks now.
+        for claim in found.claims().filter(|claim| claims::is_vacant(claim)) {
+            disk::discard(context, cluster, claim).await?;
+        }
+        return Ok(Err(replacing));
+    }
+    let set = build::stateful_set(cluster, valid, &disk.template);
+    Ok(
+        match ensure(context, cluster, &serde_json::to_value(set)?).await? {
+            Ok(object) => Ok(object.try_parse().map_err(|error| {
+                kube::Error::Service(format!("the StatefulSet cannot be read: {error}").into())
+            })?),
+            Err(verdict) => Err(verdict),
+        },
+    )
+}
+
+/// One child, or why it cannot be.
+pub(super) async fn ensure(
+    context: &Context,
+    cluster: &Cluster,
+    child: &serde_json::Value,
+) -> Result<Result<kube::api::DynamicObject, Verdict>, Error> {
+    Ok(
+        match apply::ensure(&context.client, cluster, child).await? {
+            Ensured::Is(object) => Ok(*object),
+            Ensured::Taken { kind, name } => Err(Verdict::Stalled {
+                reason: Reason::NameTaken,
+                message: format!(
+                    "{kind} {name} exists and is not this operator's; remove it, or declare the Cluster \
+                 under another name"
+                ),
+            }),
+            Ensured::Leaving { kind, name } => Err(Verdict::Reconciling {
+                reason: Reason::Applying,
+                message: format!("waits for {kind} {name} of the former Cluster to go"),
+            }),
+        },
+    )
+}

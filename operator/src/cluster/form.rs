@@ -1,0 +1,135 @@
+//! Carries out what `identity.rs` decides, and keeps the cluster's Secret.
+
+use headwater_crds::{Cluster, Reason, Verdict};
+use k8s_openapi::api::core::v1::Secret;
+use kube::ResourceExt as _;
+use kube::api::{Api, Patch, PatchParams, PostParams};
+use rand::RngCore as _;
+use serde_json::json;
+use uuid::Uuid;
+
+use super::dereference::InternalSecret;
+use super::slot::Slot;
+use super::validate::ValidCluster;
+use super::{Error, build, identity, status};
+use crate::brokers::BrokerError;
+use crate::context::Context;
+use crate::events;
+
+pub(super) async fn create_secret(
+    context: &Context,
+    valid: &ValidCluster,
+) -> Result<InternalSecret, Error> {
+    let mut bytes = [0; 32];
+    rand::rng().fill_bytes(&mut bytes);
+    let secret: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+    let object = build::internal_secret(&valid.name, &valid.namespace, &secret);
+    let api: Api<Secret> = Api::namespaced(context.client.clone(), &valid.namespace);
+    // Created, never applied: if one is there by now, it wins.
+    let created = api.create(&PostParams::default(), &object).await?;
+    Ok(InternalSecret {
+        version: created.resource_version(),
+        secret,
+        ..InternalSecret::default()
+    })
+}
+
+/// Brings Secret and disks to the same cluster. A verdict says that they are not, or not yet.
+pub(super) async fn identified(
+    context: &Context,
+    cluster: &Cluster,
+    secret: &InternalSecret,
+    slots: &[Slot],
+) -> Result<Option<Verdict>, Error> {
+    let Some(Slot {
+        name: pod,
+        broker: Some(broker),
+        endpoint: Some(endpoint),
+        ..
+    }) = identity::witness(secret, slots)
+    else {
+        return Ok(None);
+    };
+    let name = cluster.name_any();
+    let claim = build::claim_name(pod);
+    let mut version = secret.version.clone();
+    let step = identity::plan(&name, &claim, secret, broker);
+    let step = match step {
+        identity::Step::Choose => {
+            let cluster_id = Uuid::new_v4().to_string();
+            let chosen = json!({"clusterId": cluster_id});
+            version = remember(context, cluster, version, chosen).await?;
+            identity::Step::Form {
+                cluster_id,
+                storage_id: broker.storage_id.clone(),
+            }
+        }
+        step => step,
+    };
+    let forming = |message| {
+        Ok(Some(Verdict::Reconciling {
+            reason: Reason::Forming,
+            message,
+        }))
+    };
+    match step {
+        identity::Step::Agreed | identity::Step::Choose => Ok(None),
+        identity::Step::Stop(verdict) => Ok(Some(verdict)),
+        identity::Step::Remember { cluster_id } => {
+            let taken = json!({"clusterId": cluster_id, "formed": "true"});
+            remember(context, cluster, version, taken).await?;
+            if secret.cluster_id.as_ref() != Some(&cluster_id) {
+                let note = format!("cluster {cluster_id}, as the volume of claim {claim} says");
+                events::normal(context, cluster, "ClusterAdopted", note).await;
+            }
+            forming(format!("cluster {cluster_id} is found on the disk"))
+        }
+        identity::Step::Form {
+            cluster_id,
+            storage_id,
+        } => {
+            let Ok(uuid) = cluster_id.parse::<Uuid>() else {
+                return Ok(Some(Verdict::Stalled {
+                    reason: Reason::ClusterIdMismatch,
+                    message: format!(
+                        "clusterId in the Secret {} is `{cluster_id}`, which is no UUID; remove the \
+                         key, and the operator chooses one",
+                        status::secret_name(cluster)
+                    ),
+                }));
+            };
+            match context.brokers.form(endpoint, uuid, storage_id).await {
+                Ok(id) => {
+                    let formed = json!({"formed": "true"});
+                    remember(context, cluster, version, formed).await?;
+                    let note = format!("cluster {cluster_id} with broker {id} as its first voter");
+                    events::normal(context, cluster, "ClusterFormed", note).await;
+                    forming(format!("cluster {cluster_id} is formed and opens"))
+                }
+                Err(error @ BrokerError::Refused { .. }) => Ok(Some(Verdict::Stalled {
+                    reason: Reason::StorageLost,
+                    message: format!("the broker refuses to form cluster {cluster_id}: {error}"),
+                })),
+                Err(error) => forming(format!(
+                    "cluster {cluster_id} cannot be formed yet: {error}"
+                )),
+            }
+        }
+    }
+}
+
+/// Writes into the Secret, and gives its new version.
+async fn remember(
+    context: &Context,
+    cluster: &Cluster,
+    version: Option<String>,
+    data: serde_json::Value,
+) -> Result<Option<String>, Error> {
+    let namespace = cluster.namespace().unwrap_or_default();
+    let api: Api<Secret> = Api::namespaced(context.client.clone(), &namespace);
+    // Refused if the Secret has changed since it was looked at.
+    let patch = Patch::Merge(json!({"metadata": {"resourceVersion": version}, "stringData": data}));
+    let name = status::secret_name(cluster);
+    let patched = api.patch(&name, &PatchParams::default(), &patch).await?;
+    Ok(patched.resource_version())
+}

@@ -1,0 +1,251 @@
+//! Carries out what `members.rs` decides.
+
+use headwater_core::reason::Reason as Refusal;
+use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_proto::internal::v1::change_members_request::Change;
+use headwater_proto::internal::v1::{
+    JoinClusterRequest, Member, Rebalance, Replace, ScaleIn, SetRack,
+};
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
+
+use super::dereference::Found;
+use super::members::{self, Step};
+use super::slot::Slot;
+use super::{Error, build, disk};
+use crate::brokers::{BrokerEndpoint, BrokerError};
+use crate::context::Context;
+use crate::{apply, events};
+
+/// What the steps came to.
+#[derive(Default)]
+pub(super) struct Scaled {
+    /// The last step that was taken.
+    pub(super) taken: Option<Verdict>,
+    /// The last step that was refused.
+    pub(super) refused: Option<Verdict>,
+    /// The new `status.balancedOver`.
+    pub(super) balanced_over: Option<String>,
+}
+
+/// Deletes the claims of brokers that have left. Kubernetes keeps each until its pod has stopped.
+pub(super) async fn release_claims(
+    context: &Context,
+    cluster: &Cluster,
+    found: &Found,
+) -> Result<(), Error> {
+    for slot in members::spent(cluster, found) {
+        release(context, cluster, slot).await?;
+    }
+    Ok(())
+}
+
+async fn release(context: &Context, cluster: &Cluster, slot: &Slot) -> Result<(), Error> {
+    if let Some(claim) = &slot.claim
+        && build::is_of_cluster(claim, &cluster.name_any())
+        && disk::discard(context, cluster, claim).await?
+    {
+        let note = format!(
+            "claim {}; the other brokers have all records",
+            claim.name_any()
+        );
+        events::normal(context, cluster, "ClaimDeleted", note).await;
+    }
+    Ok(())
+}
+
+/// Takes the steps that are due.
+pub(super) async fn scale(
+    context: &Context,
+    cluster: &Cluster,
+    found: &Found,
+) -> Result<Scaled, Error> {
+    let mut scaled = Scaled::default();
+    let Some(at) = found.serving.first() else {
+        return Ok(scaled);
+    };
+    for step in members::plan(cluster, found, Timestamp::now()) {
+        let (reason, event, message) = words(&step);
+        if let Err(error) = ask(context, cluster, found, at, &step).await {
+            scaled.refused = Some(refusal(&step, &error));
+            continue;
+        }
+        events::normal(context, cluster, event, message.clone()).await;
+        scaled.taken = Some(Verdict::Reconciling { reason, message });
+        match step {
+            Step::Rebalance(digest) => scaled.balanced_over = Some(digest),
+            Step::Abandon(slot, _) => {
+                release(context, cluster, slot).await?;
+                let namespace = cluster.namespace().unwrap_or_default();
+                let uid = slot
+                    .pod
+                    .as_ref()
+                    .and_then(|pod| pod.uid())
+                    .unwrap_or_default();
+                apply::or_gone(apply::evict(&context.client, &namespace, &slot.name, &uid).await)?;
+            }
+            _ => {}
+        }
+    }
+    Ok(scaled)
+}
+
+async fn ask(
+    context: &Context,
+    cluster: &Cluster,
+    found: &Found,
+    at: &BrokerEndpoint,
+    step: &Step<'_>,
+) -> Result<(), BrokerError> {
+    let replace = |old: &Member, new: Option<&Member>| {
+        Change::Replace(Replace {
+            broker_id: old.broker_id,
+            replacement_id: new.map(|new| new.broker_id),
+        })
+    };
+    let change = match step {
+        Step::Join(slot) => return join(context, cluster, found, at, slot).await,
+        Step::Replace { old, new } => replace(old, *new),
+        Step::Abandon(_, old) => replace(old, None),
+        Step::ScaleIn(members) => Change::ScaleIn(ScaleIn {
+            broker_ids: members.iter().map(|member| member.broker_id).collect(),
+        }),
+        Step::Keep(member) => Change::Keep(member.broker_id),
+        Step::SetRack(member, zone) => Change::SetRack(SetRack {
+            broker_id: member.broker_id,
+            rack: (*zone).to_owned(),
+        }),
+        Step::Rebalance(_) => Change::Rebalance(Rebalance {
+            leaders_only: false,
+        }),
+        Step::ElectPreferredLeaders => Change::Rebalance(Rebalance { leaders_only: true }),
+    };
+    context.brokers.change_members(at, change).await
+}
+
+async fn join(
+    context: &Context,
+    cluster: &Cluster,
+    found: &Found,
+    at: &BrokerEndpoint,
+    slot: &Slot,
+) -> Result<(), BrokerError> {
+    // The IP address works at once. The names still work after their pods have restarted.
+    let members = found.quorum.iter().flat_map(|quorum| &quorum.members);
+    let named = members.map(|member| build::internal_address(cluster, &member.node_name));
+    let request = JoinClusterRequest {
+        cluster_id: found
+            .secret
+            .as_ref()
+            .and_then(|secret| secret.cluster_id.clone())
+            .unwrap_or_default(),
+        storage_id: slot.storage_id().cloned().unwrap_or_default(),
+        members: [at.address.clone()].into_iter().chain(named).collect(),
+    };
+    let newcomer = slot.endpoint.as_ref().expect("its broker has answered");
+    context.brokers.join(newcomer, request).await
+}
+
+/// The reason of the condition, the reason of the event, and the text of both.
+fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
+    match step {
+        Step::Join(slot) => (
+            Reason::Scaling,
+            "BrokerJoining",
+            format!("pod {} joins the cluster", slot.name),
+        ),
+        Step::Replace { old, new: None } => (
+            Reason::Replacing,
+            "VolumeLost",
+            format!(
+                "pod {} has an empty volume; broker {} is replaced",
+                old.node_name, old.broker_id
+            ),
+        ),
+        Step::Replace {
+            old,
+            new: Some(new),
+        } => (
+            Reason::Replacing,
+            "BrokerReplacing",
+            format!(
+                "broker {} gets the replicas of broker {}",
+                new.broker_id, old.broker_id
+            ),
+        ),
+        Step::Abandon(slot, old) => (
+            Reason::Replacing,
+            "NodeLost",
+            format!(
+                "no node reaches the volume of pod {}; broker {} is replaced",
+                slot.name, old.broker_id
+            ),
+        ),
+        Step::ScaleIn(members) => {
+            let pods: Vec<&str> = members.iter().map(|member| &*member.node_name).collect();
+            (
+                Reason::Scaling,
+                "ScalingIn",
+                format!("partitions move off {}", pods.join(", ")),
+            )
+        }
+        Step::Keep(member) => (
+            Reason::Scaling,
+            "ScaleInCancelled",
+            format!("pod {} stays in the cluster", member.node_name),
+        ),
+        Step::SetRack(member, zone) => (
+            Reason::Applying,
+            "RackSet",
+            format!("pod {} is in zone {zone}", member.node_name),
+        ),
+        Step::Rebalance(_) => (
+            Reason::Replicating,
+            "Rebalancing",
+            "partitions are spread over the brokers".to_owned(),
+        ),
+        Step::ElectPreferredLeaders => (
+            Reason::Replicating,
+            "LeadersElected",
+            "preferred replicas lead again".to_owned(),
+        ),
+    }
+}
+
+fn refusal(step: &Step<'_>, error: &BrokerError) -> Verdict {
+    match (step, error) {
+        (Step::ScaleIn(_), BrokerError::Refused { .. }) => Verdict::Stalled {
+            reason: Reason::ScaleInRefused,
+            message: format!(
+                "{error}. All brokers keep running; lower spec.replicationFactor of these Topics, or raise spec.replicas"
+            ),
+        },
+        (Step::Replace { old, new }, _) if error.is(Refusal::LastCopy) => {
+            let command = format!("`headwater broker replace {} --accept-loss`", old.broker_id);
+            let remedy = match new {
+                None => format!(
+                    "Give claim {} its volume back, or run {command}",
+                    build::claim_name(&old.node_name)
+                ),
+                Some(_) => format!(
+                    "The new broker has joined; run {command} again to give it these partitions"
+                ),
+            };
+            Verdict::Stalled {
+                reason: Reason::StorageLost,
+                message: format!(
+                    "pod {} has lost its volume: {error}. {remedy}",
+                    old.node_name
+                ),
+            }
+        }
+        (Step::Abandon(slot, _), _) if error.is(Refusal::LastCopy) => Verdict::Stalled {
+            reason: Reason::StorageLost,
+            message: format!(
+                "no node reaches the volume of pod {}: {error}. Bring the node back, or delete the claim and the pod",
+                slot.name
+            ),
+        },
+        _ => Verdict::error(error),
+    }
+}

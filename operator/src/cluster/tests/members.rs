@@ -1,0 +1,110 @@
+//! Mistakes and faults in a cluster of several brokers.
+
+use serde_json::json;
+
+use super::world::{World, claim_path};
+
+/// The Cluster comes to this reason, and keeps its brokers and their claims.
+async fn keeps_everything(world: &mut World, reason: &str) {
+    let members = world.members();
+    assert_eq!(world.settle().await, reason);
+    assert_eq!(world.members(), members);
+    assert!(world.quorum.members.iter().all(|member| !member.leaving));
+}
+
+#[tokio::test]
+async fn a_broken_version_stops_one_broker_and_is_taken_back() {
+    let mut world = World::ready(3).await;
+    world.change(json!({"version": "broken"}));
+    keeps_everything(&mut world, "BrokerNotReady").await;
+    assert!(!world.is_budget_open());
+    world.change(json!({"version": null}));
+    keeps_everything(&mut world, "Ready").await;
+    assert_eq!(world.evicted, ["demo-2", "demo-2"]);
+}
+
+#[tokio::test]
+async fn a_rollout_waits_for_replicas_and_can_be_paused() {
+    let mut world = World::ready(3).await;
+    world.is_stuck = true;
+    world.change(json!({"version": "9.9.9"}));
+    keeps_everything(&mut world, "Restarting").await;
+    assert!(!world.is_budget_open());
+    world.is_stuck = false;
+    world.change(json!({"paused": true}));
+    keeps_everything(&mut world, "Paused").await;
+    assert!(world.is_budget_open());
+    assert_eq!(world.evicted, ["demo-2"]);
+}
+
+#[tokio::test]
+async fn a_token_that_nobody_uses_is_returned() {
+    let mut world = World::ready(3).await;
+    world.quorum.token_holder = Some(2);
+    keeps_everything(&mut world, "Ready").await;
+    assert_eq!(world.quorum.token_holder, None);
+}
+
+#[tokio::test]
+async fn a_scale_in_is_cancelled_by_the_old_count() {
+    let mut world = World::ready(4).await;
+    world.is_stuck = true;
+    world.change(json!({"replicas": 3}));
+    assert_eq!(world.settle().await, "Scaling");
+    world.is_stuck = false;
+    world.change(json!({"replicas": 4}));
+    keeps_everything(&mut world, "Ready").await;
+}
+
+#[tokio::test]
+async fn a_broker_that_has_left_and_is_wanted_gets_an_empty_volume() {
+    let mut world = World::ready(4).await;
+    let left = world.quorum.members.remove(1);
+    world.quorum.retired_storage_ids.push(left.storage_id);
+    assert_eq!(world.settle().await, "Ready");
+    assert!(world.members().ends_with("demo-1=5@z1"));
+}
+
+#[tokio::test]
+async fn a_last_copy_is_never_given_up() {
+    let mut ready = World::ready(3).await;
+    ready.has_last_copies = true;
+    let [mut smaller, mut volume, mut node] = [(); 3].map(|()| ready.clone());
+    smaller.change(json!({"replicas": 1}));
+    keeps_everything(&mut smaller, "ScaleInRefused").await;
+    volume.lose_volume("demo-0");
+    keeps_everything(&mut volume, "StorageLost").await;
+    node.lose_node("demo-0");
+    keeps_everything(&mut node, "StorageLost").await;
+}
+
+#[tokio::test]
+async fn no_claim_is_deleted_early_or_while_two_nodes_are_gone() {
+    let mut world = World::ready(5).await;
+    world.change(json!({"replaceAfterSeconds": i64::MAX}));
+    world.lose_node("demo-1");
+    keeps_everything(&mut world, "Unschedulable").await;
+    world.lose_node("demo-2");
+    keeps_everything(&mut world, "Unschedulable").await;
+    world.change(json!({"replaceAfterSeconds": 0}));
+    keeps_everything(&mut world, "Unschedulable").await;
+}
+
+#[tokio::test]
+async fn without_a_quorum_nothing_is_formed_joined_or_removed() {
+    let mut world = World::ready(3).await;
+    world.lose_volume("demo-0");
+    world.lose_volume("demo-1");
+    keeps_everything(&mut world, "QuorumLost").await;
+    world.change(json!({"replicas": 1}));
+    keeps_everything(&mut world, "QuorumLost").await;
+}
+
+#[tokio::test]
+async fn a_pod_whose_claim_was_deleted_is_not_restarted() {
+    let mut world = World::ready(3).await;
+    world.terminate(&claim_path("demo-2"));
+    world.change(json!({"version": "9.9.9"}));
+    keeps_everything(&mut world, "ClaimTerminating").await;
+    assert_eq!(world.evicted, [""; 0]);
+}

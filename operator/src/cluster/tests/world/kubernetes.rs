@@ -1,0 +1,183 @@
+//! The API server, the StatefulSet's controller and the kubelet. Pod `demo-N` runs on node `node-N` in zone `zN`.
+
+use k8s_openapi::ByteString;
+use serde_json::{Value, json};
+
+use super::World;
+use crate::cluster::build::digest;
+use crate::fake::{Asked, read};
+
+pub(super) const CLUSTER: &str = "/apis/headwater.dev/v1alpha1/namespaces/headwater/clusters/demo";
+pub(super) const BUDGET: &str = "/apis/policy/v1/namespaces/headwater/poddisruptionbudgets/demo";
+const SET: &str = "/apis/apps/v1/namespaces/headwater/statefulsets/demo";
+const LONG_AGO: &str = "2020-01-01T00:00:00Z";
+const PODS_MAX: u64 = 5;
+
+pub(super) fn pod_path(pod: &str) -> String {
+    format!("/api/v1/namespaces/headwater/pods/{pod}")
+}
+
+pub(in crate::cluster) fn claim_path(pod: &str) -> String {
+    format!("/api/v1/namespaces/headwater/persistentvolumeclaims/data-{pod}")
+}
+
+/// Replaces the fields that the patch has.
+pub(super) fn merge(object: &mut Value, patch: Value) {
+    for (field, value) in patch.as_object().unwrap() {
+        object[field] = value.clone();
+    }
+}
+
+fn is_terminating(object: &Value) -> bool {
+    object["metadata"]["deletionTimestamp"].is_string()
+}
+
+impl World {
+    pub(super) fn serve(&mut self, (method, path, body): Asked) -> (u16, Value) {
+        let name = body["metadata"]["name"].as_str().unwrap_or_default();
+        match method.as_str() {
+            "GET" => return read(&self.objects, &path),
+            "DELETE" => return self.delete_claim(&path, &body),
+            _ if path.contains("/events") => {}
+            _ if path.ends_with("/eviction") => self.evict(name),
+            _ if path.ends_with("/status") => {
+                self.objects.get_mut(CLUSTER).unwrap()["status"] = body["status"].clone();
+                return read(&self.objects, CLUSTER);
+            }
+            "POST" => drop(self.objects.insert(format!("{path}/{name}"), body.clone())),
+            _ if path.contains("/secrets/") => {
+                for (key, text) in body["stringData"].as_object().unwrap() {
+                    let bytes = ByteString(text.as_str().unwrap().into());
+                    self.objects.get_mut(&path).unwrap()["data"][key] = json!(bytes);
+                }
+            }
+            _ => drop(self.objects.insert(path, body.clone())),
+        }
+        (200, body)
+    }
+
+    fn delete_claim(&mut self, path: &str, body: &Value) -> (u16, Value) {
+        let uid = body["preconditions"]["uid"].as_str().unwrap();
+        let mut members = self.quorum.members.iter();
+        if let Some(member) = members.find(|member| member.storage_id == uid) {
+            assert!(
+                member.leaving && self.stranded.contains(uid),
+                "{path} is in use"
+            );
+        }
+        self.terminate(path);
+        read(&self.objects, path)
+    }
+
+    fn evict(&mut self, pod: &str) {
+        let mut members = self.quorum.members.iter();
+        if let Some(member) = members.find(|member| member.node_name == pod && !member.fenced) {
+            assert_eq!(
+                self.quorum.token_holder,
+                Some(member.broker_id),
+                "{pod} has no token"
+            );
+            assert!(self.is_budget_open());
+        }
+        self.evicted.push(pod.to_owned());
+        self.terminate(&pod_path(pod));
+    }
+
+    /// Asks for the deletion of an object.
+    pub(in crate::cluster) fn terminate(&mut self, path: &str) {
+        self.objects.get_mut(path).unwrap()["metadata"]["deletionTimestamp"] = json!(LONG_AGO);
+    }
+
+    pub(in crate::cluster) fn lose_volume(&mut self, pod: &str) {
+        self.terminate(&claim_path(pod));
+        self.terminate(&pod_path(pod));
+    }
+
+    /// Deletes the node of a pod, to which its volume is bound.
+    pub(in crate::cluster) fn lose_node(&mut self, pod: &str) {
+        self.stranded.extend(self.storage_id(pod));
+        self.objects
+            .remove(&pod.replace("demo", "/api/v1/nodes/node"));
+        self.objects.remove(&pod_path(pod));
+    }
+
+    /// The storage of the broker that runs in a pod.
+    pub(super) fn storage_id(&self, pod: &str) -> Option<String> {
+        self.objects.get(&pod_path(pod))?["status"]["podIP"].as_str()?;
+        Some(
+            self.objects[&claim_path(pod)]["metadata"]["uid"]
+                .as_str()?
+                .to_owned(),
+        )
+    }
+
+    pub(super) fn run_controllers(&mut self) {
+        let Some(set) = self.objects.get_mut(SET) else {
+            return;
+        };
+        let revision = digest(&set["spec"]["template"].to_string());
+        set["status"] = json!({"updateRevision": revision, "replicas": 0});
+        let set = set.clone();
+        for ordinal in 0..PODS_MAX {
+            let name = format!("demo-{ordinal}");
+            let (pod, claim) = (pod_path(&name), claim_path(&name));
+            let is_wanted = Some(ordinal) < set["spec"]["replicas"].as_u64();
+            let is_member = self
+                .quorum
+                .members
+                .iter()
+                .any(|member| member.node_name == name);
+            assert!(
+                is_wanted || !is_member,
+                "{name} is removed before it has left"
+            );
+            // A claim is kept only for a pod that runs.
+            let is_released = self.objects.get(&claim).is_some_and(is_terminating)
+                && self.storage_id(&name).is_none();
+            if is_released {
+                self.objects.remove(&claim);
+            }
+            match self.objects.get(&pod) {
+                Some(there) if is_terminating(there) || !is_wanted || is_released => {
+                    drop(self.objects.remove(&pod))
+                }
+                None if is_wanted => self.make_pod(&set, ordinal),
+                _ => {}
+            }
+        }
+    }
+
+    fn make_pod(&mut self, set: &Value, ordinal: u64) {
+        self.uids += 1;
+        let (name, uid) = (format!("demo-{ordinal}"), self.uids.to_string());
+        let claim = self.objects.entry(claim_path(&name)).or_insert_with(|| {
+            let mut claim = set["spec"]["volumeClaimTemplates"][0].clone();
+            merge(
+                &mut claim["metadata"],
+                json!({"name": format!("data-{name}"), "uid": uid}),
+            );
+            claim["spec"]["volumeName"] = json!(uid);
+            claim
+        });
+        let image = &set["spec"]["template"]["spec"]["containers"][0]["image"];
+        let labels = json!({"controller-revision-hash": set["status"]["updateRevision"]});
+        let mut pod = json!({"metadata": {"name": name, "uid": uid, "labels": labels}});
+        if self
+            .stranded
+            .contains(claim["metadata"]["uid"].as_str().unwrap())
+        {
+            pod["status"]["conditions"] = json!([{
+                "type": "PodScheduled", "status": "False", "lastTransitionTime": LONG_AGO,
+                "message": "2 node(s) didn't match PersistentVolume's node affinity",
+            }]);
+        } else if !image.as_str().unwrap().ends_with(":broken") {
+            let node = json!({"metadata": {"labels": {"topology.kubernetes.io/zone": format!("z{ordinal}")}}});
+            self.objects
+                .insert(format!("/api/v1/nodes/node-{ordinal}"), node);
+            pod["spec"]["nodeName"] = json!(format!("node-{ordinal}"));
+            pod["status"] =
+                json!({"podIP": name, "containerStatuses": [{"state": {"running": {}}}]});
+        }
+        self.objects.insert(pod_path(&name), pod);
+    }
+}

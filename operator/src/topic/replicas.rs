@@ -1,0 +1,90 @@
+//! Changes of the replication factor and of the minimum in sync: the plan, and when each is safe. Pure.
+
+use headwater_crds::ReplicationPlan;
+use headwater_proto::v1;
+
+use super::validate::ValidTopic;
+
+/// What the estimate of a plan assumes.
+const COPIED_BYTES_PER_MINUTE: u64 = 60 * (50 << 20);
+
+/// The part of the resource that may be asked for now. `shown` is the plan in its status.
+pub(super) fn due(
+    valid: &ValidTopic,
+    actual: &v1::Topic,
+    partitions: &[v1::Partition],
+    shown: Option<&ReplicationPlan>,
+) -> ValidTopic {
+    let in_sync = partitions.iter().map(|partition| match partition.leader {
+        ..0 => 0,
+        _ => partition.in_sync_replicas.len() as i32,
+    });
+    let in_sync = in_sync.min().unwrap_or_default();
+    let minimum = actual
+        .effective_config
+        .unwrap_or_default()
+        .min_in_sync_replicas();
+    let (from, to) = (
+        actual.replication_factor,
+        valid
+            .replication_factor
+            .unwrap_or(actual.replication_factor),
+    );
+    let mut due = valid.clone();
+    // No data moves before its plan is shown, and no replica goes while a partition lacks some.
+    let is_shown = shown.is_some_and(|plan| plan.requested && (plan.from, plan.to) == (from, to));
+    if from != to && !is_shown || to < from && in_sync < minimum {
+        due.replication_factor = None;
+    }
+    // A higher minimum would refuse writes until the new replicas have caught up. One above the factor is the cluster's to refuse.
+    let asked = valid.config.min_in_sync_replicas();
+    if asked > minimum.max(in_sync) && asked <= to {
+        due.config.min_in_sync_replicas = actual.config.unwrap_or_default().min_in_sync_replicas;
+    }
+    due
+}
+
+/// The plan for the status. One that is shown keeps its figures, so that traffic writes no status.
+pub(super) fn plan(
+    valid: &ValidTopic,
+    actual: &v1::Topic,
+    partitions: &[v1::Partition],
+    shown: Option<&ReplicationPlan>,
+) -> Option<ReplicationPlan> {
+    let from = actual.replication_factor;
+    let to = valid
+        .replication_factor
+        .unwrap_or(valid.replication_factor_default.max(from));
+    let requested = valid.replication_factor.is_some();
+    let shown = shown.filter(|plan| (plan.to, plan.requested) == (to, requested));
+    if from == to {
+        let is_done = |partition: &v1::Partition| {
+            [partition.replicas.len(), partition.in_sync_replicas.len()] == [to as usize; 2]
+        };
+        return shown.filter(|_| !partitions.iter().all(is_done)).cloned();
+    }
+    if let Some(plan) = shown.filter(|plan| plan.from == from) {
+        return Some(plan.clone());
+    }
+    let size: i64 = partitions
+        .iter()
+        .map(|partition| partition.size_bytes)
+        .sum();
+    let bytes = size * i64::from((to - from).max(0));
+    Some(ReplicationPlan {
+        from,
+        to,
+        requested,
+        bytes,
+        minutes: (bytes as u64).div_ceil(COPIED_BYTES_PER_MINUTE) as i64,
+        risk: risk(from, to),
+    })
+}
+
+fn risk(from: i32, to: i32) -> String {
+    match to {
+        _ if from < to => "copying takes disk space and bandwidth; no replica is removed".to_owned(),
+        1 => "replicas are deleted; afterwards each restart pauses partitions, and one lost volume loses records".to_owned(),
+        _ => format!("replicas are deleted; afterwards {to} lost volumes lose records"),
+    }
+}
