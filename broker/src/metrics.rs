@@ -3,6 +3,8 @@
 //! [`Metrics`] is a bundle of cheap handles that share their values when cloned. It registers with
 //! a registry that is passed in, so that two brokers in one process do not share numbers.
 
+mod cluster;
+mod findings;
 mod groups;
 mod process;
 #[cfg(test)]
@@ -19,6 +21,8 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Metric, Registry, Unit};
 
+use cluster::ClusterMetrics;
+use findings::FindingMetrics;
 use groups::GroupMetrics;
 pub use groups::{GroupLag, GroupTopic};
 use process::ProcessCollector;
@@ -86,7 +90,9 @@ pub struct Metrics {
     /// Bytes of batches read and not yet taken.
     pub fetch_in_flight_bytes: Gauge,
     /// Findings that GetHealth would tell now.
-    pub findings: Gauge,
+    pub findings: FindingMetrics,
+    /// Brokers, partitions and quorum of the whole cluster.
+    pub cluster: ClusterMetrics,
     /// Segments that are in the tier's store and verified.
     pub tier_segments_uploaded: Counter,
     /// Bytes of those segments.
@@ -198,7 +204,8 @@ impl Metrics {
                 "fetch_in_flight",
                 "Batches read and not yet taken by the client",
             ),
-            findings: ours.add("findings", "Findings that GetHealth tells"),
+            findings: FindingMetrics::register(ours),
+            cluster: ClusterMetrics::register(ours),
             tier_segments_uploaded: ours.add(
                 "tier_segments_uploaded",
                 "Segments that are in the tier's store and verified",

@@ -64,8 +64,10 @@ impl Upkeep {
             metrics.produce_in_flight_bytes.set(ingest as i64);
             let answers = memory.answers.used_bytes();
             metrics.fetch_in_flight_bytes.set(answers as i64);
-            metrics.findings.set(broker.all_findings().len() as i64);
-            let leads = broker.metadata.quorum().leader == Some(broker.identity.broker_id);
+            metrics.findings.show(&broker.all_findings());
+            let quorum = broker.metadata.quorum();
+            metrics.cluster.show(&broker.image(), &quorum);
+            let leads = quorum.leader == Some(broker.identity.broker_id);
             metrics.quorum_leader.set(i64::from(leads));
         };
         drop(tokio::task::spawn_blocking(check).await);

@@ -1,0 +1,75 @@
+//! The state of the whole cluster, from this broker's copy of the metadata.
+
+use headwater_core::metadata::Image;
+use headwater_core::quorum::Status;
+use prometheus_client::metrics::gauge::Gauge;
+
+use super::Names;
+
+/// Every broker reports the whole cluster, so queries take the maximum and not the sum.
+#[derive(Clone, Debug)]
+pub struct ClusterMetrics {
+    brokers: Gauge,
+    brokers_fenced: Gauge,
+    without_leader: Gauge,
+    under_replicated: Gauge,
+    below_min_in_sync: Gauge,
+    quorum_has_leader: Gauge,
+    quorum_voters: Gauge,
+    quorum_term: Gauge,
+}
+
+impl ClusterMetrics {
+    pub(super) fn register(ours: &mut Names<'_>) -> ClusterMetrics {
+        ClusterMetrics {
+            brokers: ours.add("brokers", "Brokers of the cluster"),
+            brokers_fenced: ours.add(
+                "brokers_fenced",
+                "Brokers of the cluster that the quorum considers down",
+            ),
+            without_leader: ours.add(
+                "partitions_without_leader",
+                "Partitions of the cluster that have no leader",
+            ),
+            under_replicated: ours.add(
+                "partitions_under_replicated",
+                "Partitions of the cluster with a leader and fewer in-sync replicas than the replication factor",
+            ),
+            below_min_in_sync: ours.add(
+                "partitions_below_min_in_sync",
+                "Partitions of the cluster with a leader and fewer in-sync replicas than the topic's minimum",
+            ),
+            quorum_has_leader: ours.add(
+                "quorum_has_leader",
+                "1 while this broker knows a leader of the quorum",
+            ),
+            quorum_voters: ours.add("quorum_voters", "Brokers that vote in the quorum"),
+            quorum_term: ours.add("quorum_term", "Term of the quorum; each election raises it"),
+        }
+    }
+
+    /// Sets all gauges. Internal topics count too.
+    pub fn show(&self, image: &Image, quorum: &Status) {
+        let (mut without_leader, mut under_replicated, mut below_min_in_sync) = (0, 0, 0);
+        for topic in image.all_topics() {
+            for partition in topic.partitions.iter() {
+                if partition.leader.is_none() {
+                    without_leader += 1;
+                    continue;
+                }
+                let in_sync = partition.isr.len();
+                under_replicated += i64::from(in_sync < partition.final_replicas().len());
+                below_min_in_sync += i64::from(in_sync < topic.min_in_sync() as usize);
+            }
+        }
+        self.without_leader.set(without_leader);
+        self.under_replicated.set(under_replicated);
+        self.below_min_in_sync.set(below_min_in_sync);
+        self.brokers.set(image.brokers().count() as i64);
+        let fenced = image.brokers().filter(|broker| broker.fenced);
+        self.brokers_fenced.set(fenced.count() as i64);
+        self.quorum_has_leader.set(quorum.leader.is_some().into());
+        self.quorum_voters.set(quorum.voters.present.len() as i64);
+        self.quorum_term.set(quorum.term as i64);
+    }
+}

@@ -1,0 +1,52 @@
+//! The broker's health findings, counted.
+
+use prometheus_client::encoding::EncodeLabelSet;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+
+use super::Names;
+use crate::findings::{Finding, FindingReason, Severity};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct Labels {
+    reason: &'static str,
+    severity: &'static str,
+}
+
+/// The number of findings, in total and by reason.
+#[derive(Clone, Debug)]
+pub struct FindingMetrics {
+    total: Gauge,
+    by_reason: Family<Labels, Gauge>,
+}
+
+impl FindingMetrics {
+    pub(super) fn register(ours: &mut Names<'_>) -> FindingMetrics {
+        FindingMetrics {
+            total: ours.add("findings", "Health findings of this broker"),
+            by_reason: ours.add(
+                "findings_by_reason",
+                "Health findings of this broker, by reason",
+            ),
+        }
+    }
+
+    /// Sets all gauges. A reason without a finding reports 0.
+    pub fn show(&self, findings: &[Finding]) {
+        self.total.set(findings.len() as i64);
+        for &reason in FindingReason::ALL {
+            let labels = Labels {
+                reason: reason.name(),
+                severity: match reason.severity() {
+                    Severity::Info => "info",
+                    Severity::Warning => "warning",
+                    Severity::Critical => "critical",
+                },
+            };
+            let found = findings.iter().filter(|finding| finding.reason == reason);
+            self.by_reason
+                .get_or_create(&labels)
+                .set(found.count() as i64);
+        }
+    }
+}
