@@ -27,7 +27,7 @@ annotations:
       version: v1alpha1
       name: clusters.headwater.dev
       displayName: Cluster
-      description: Brokers that serve topics by gRPC on port 7650.
+      description: Brokers that serve topics over gRPC (port 7650) and Kafka's protocol (port 9092).
     - kind: Topic
       version: v1alpha1
       name: topics.headwater.dev

@@ -1,78 +1,75 @@
 # Values of the chart. values.schema.json holds their types and refuses keys that are not here.
 
-# What a parent chart shares with its subcharts.
+# Values shared by a parent chart.
 global:
-  # Registry of every image, instead of image.registry.
+  # Overrides image.registry.
   imageRegistry: ""
 
-# Name of the application in labels and names, instead of the chart's.
+# Overrides the chart name in labels and resource names.
 nameOverride: ""
 
-# What the names of all resources begin with, instead of release and chart.
+# Overrides the prefix of all resource names.
 fullnameOverride: ""
 
 # Labels of every resource of the chart.
 commonLabels: {}
 
 image:
-  # Host of the registry; empty leaves it to the nodes.
+  # Registry host. Empty: the container runtime's default.
   registry: docker.io
   # Name of the image in the registry.
   repository: headwater/headwater
   # Tag. Empty: the chart's appVersion.
   tag: ""
-  # Digest, sha256:...; it is used instead of the tag.
+  # Image digest, sha256:.... Overrides the tag.
   digest: ""
-  # When the node pulls the image: Always, IfNotPresent or Never.
+  # Pull policy: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 
-# Secrets with logins for the registry, as in a Pod. For the operator's own pods; brokers have
-# spec.image.pullSecrets of their Cluster.
+# Image pull Secrets of the chart's pods. Brokers use spec.image.pullSecrets of their Cluster.
 imagePullSecrets: []
 
-# Image of brokers whose Cluster names none, as a whole reference. Empty: the operator's own. A
-# Cluster that exists keeps what it runs.
+# Default broker image of new Clusters, as a full reference. Empty: the operator's image.
 brokerImage: ""
 
-# Namespaces whose Clusters are operated, and the only ones in which the operator may touch
-# workloads. They must exist. Empty: the release's own. Topics are watched in all namespaces.
+# Namespaces in which the operator runs Clusters. They must exist. Empty: the release namespace.
+# Topics are watched in all namespaces.
 clusterNamespaces: []
 
-# How many operators run. One of them acts, by a Lease; a second one shortens a failover.
+# Number of operator pods. One is active. A second one shortens failover.
 replicas: 1
 
-# What is logged: error, warn, info, debug or trace, or directives by module.
+# Log level: error, warn, info, debug or trace, or directives per module.
 logLevel: info
 
-# Form of a log line: json or text.
+# Log format: json or text.
 logFormat: json
 
-# More variables of the operator, as in a container.
+# Extra environment variables of the operator.
 extraEnv: []
 
-# More arguments of the operator.
+# Extra arguments of the operator.
 extraArgs: []
 
 crds:
-  # Install the definitions of Cluster and Topic, and upgrade them.
+  # Install and upgrade the CRDs of Cluster and Topic.
   install: true
-  # Leave them when the release is uninstalled. Deleting them deletes every Cluster and Topic:
-  # brokers stop, volumes stay.
+  # Keep the CRDs on uninstall. Deleting them deletes every Cluster and Topic: brokers stop, volumes
+  # stay.
   keep: true
 
 rbac:
   # Create the operator's roles and bind them.
   create: true
-  # Let those who may view or edit a namespace view or edit its Clusters and Topics: adds to the
-  # ClusterRoles view, edit and admin.
+  # Add Clusters and Topics to the ClusterRoles view, edit and admin.
   aggregate: true
 
 serviceAccount:
   # Create the operator's ServiceAccount.
   create: true
-  # Its name. Empty: the operator's; or default, if none is created.
+  # Name of the ServiceAccount. Empty: the operator's name, or default if create is false.
   name: ""
-  # Its annotations.
+  # Annotations of the ServiceAccount.
   annotations: {}
 
 # CPU and memory of the operator.
@@ -83,16 +80,16 @@ resources:
   limits:
     memory: 128Mi
 
-# Labels that a node must have, for all pods of the chart.
+# Node selector of the chart's pods.
 nodeSelector: {}
 
-# Taints that all pods of the chart tolerate.
+# Tolerations of the chart's pods.
 tolerations: []
 
-# Where pods of the chart may or should run, as in a Pod.
+# Affinity of the chart's pods.
 affinity: {}
 
-# How several operators spread, as in a Pod.
+# Topology spread constraints of the operator's pods.
 topologySpreadConstraints: []
 
 # PriorityClass of all pods of the chart.
@@ -109,19 +106,41 @@ metrics:
     # Create a Service for the operator's metrics, http://...:7680/metrics.
     enabled: false
   podMonitor:
-    # Create a PodMonitor; the Prometheus operator's definitions must be there.
+    # Create a PodMonitor for the operator. Needs the Prometheus Operator.
     enabled: false
-    # Labels by which Prometheus chooses it.
+    # Labels that match the podMonitorSelector of your Prometheus.
     labels: {}
-    # How often to scrape, such as 30s. Empty: as Prometheus has it.
+    # Scrape interval, such as 30s. Empty: the default of your Prometheus.
     interval: ""
+  brokerPodMonitor:
+    # Create a PodMonitor for all brokers in clusterNamespaces. Needs the Prometheus Operator.
+    enabled: false
+    # Labels that match the podMonitorSelector of your Prometheus.
+    labels: {}
+    # Scrape interval, such as 30s. Empty: the default of your Prometheus.
+    interval: ""
+  alerts:
+    # Create a PrometheusRule. The alerts use the labels that metrics.brokerPodMonitor adds.
+    enabled: false
+    # Labels that match the ruleSelector of your Prometheus.
+    labels: {}
+    # Names of alerts to leave out.
+    disabled: []
+  dashboard:
+    # Create a ConfigMap with the Grafana dashboard.
+    enabled: false
+    # Labels that Grafana's dashboard sidecar looks for.
+    labels:
+      grafana_dashboard: "1"
+    # Namespace of the ConfigMap. Empty: the release namespace.
+    namespace: ""
 
 uninstallHook:
-  # Take the finalizers off all Topics and Clusters before the operator goes, so that no namespace
-  # waits for it for ever. Nothing that they hold is deleted.
+  # Remove the finalizers from all Topics and Clusters on uninstall, so that their namespaces can be
+  # deleted later. No data is deleted.
   enabled: true
 
 test:
-  # Cluster that `helm test` writes a record to and reads it back from. It must be in the release's
-  # namespace, or in the first of clusterNamespaces if that is not one of them.
+  # Cluster that helm test uses. It must be in the release namespace. If clusterNamespaces excludes
+  # that namespace, it must be in the first one listed.
   cluster: demo

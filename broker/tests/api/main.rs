@@ -1,6 +1,8 @@
 //! The public API against a whole broker in this process, over a real socket.
 
 mod bad_input;
+#[path = "../chart/mod.rs"]
+mod chart;
 mod classic_groups;
 mod cluster;
 mod consume;
@@ -10,6 +12,7 @@ mod groups;
 mod internal;
 mod kafka;
 mod lifecycle;
+mod monitoring;
 mod old_data;
 mod operations;
 mod produce;

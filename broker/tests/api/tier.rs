@@ -23,7 +23,6 @@ use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tonic::transport::Channel;
 
@@ -249,13 +248,7 @@ impl Harness {
 
     /// What a metric without labels says now.
     pub(super) async fn metric(&self, name: &str) -> f64 {
-        let mut stream = TcpStream::connect(self.broker.http_address())
-            .await
-            .unwrap();
-        let request = "GET /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
-        stream.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
+        let answer = self.scrape().await;
         let mut samples = answer.lines().filter_map(|line| line.split_once(' '));
         let sample = samples.find(|(sample, _)| *sample == name);
         let (_, value) = sample.unwrap_or_else(|| panic!("no {name} in {answer}"));

@@ -74,5 +74,18 @@ metrics:
     labels:
       release: prometheus
     interval: 30s
+  brokerPodMonitor:
+    enabled: true
+    labels:
+      release: prometheus
+    interval: 15s
+  alerts:
+    enabled: true
+    labels:
+      release: prometheus
+    disabled: [HeadwaterClusterMissing]
+  dashboard:
+    enabled: true
+    namespace: monitoring
 test:
   cluster: events

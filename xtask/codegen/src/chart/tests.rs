@@ -118,7 +118,15 @@ fn templates_use_every_value_and_no_other() {
         .collect();
     let dead: Vec<_> = known.difference(&used).collect();
     assert!(dead.is_empty(), "no template uses {dead:?}");
-    let unknown: Vec<_> = used.difference(&known).collect();
+    let is_section = |path: &str| {
+        known
+            .iter()
+            .any(|leaf| leaf.starts_with(&format!("{path}.")))
+    };
+    let unknown: Vec<_> = used
+        .difference(&known)
+        .filter(|path| !is_section(path))
+        .collect();
     assert!(unknown.is_empty(), "there are no values {unknown:?}");
 }
 

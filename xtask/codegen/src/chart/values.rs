@@ -14,57 +14,59 @@ type Object = Map<String, Value>;
 const LOG_LEVEL: &str =
     "^([Oo]ff|[Ee]rror|[Ww]arn|[Ii]nfo|[Dd]ebug|[Tt]race|OFF|ERROR|WARN|INFO|DEBUG|TRACE|.*=.*)$";
 
+/// A duration as Prometheus writes it, or nothing.
+const INTERVAL: &str = "^([0-9]+(ms|s|m|h))*$";
+
 /// Values of the chart.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub(crate) struct Values {
     global: Global,
-    /// Name of the application in labels and names, instead of the chart's.
+    /// Overrides the chart name in labels and resource names.
     #[schemars(length(max = 40))]
     name_override: String,
-    /// What the names of all resources begin with, instead of release and chart.
+    /// Overrides the prefix of all resource names.
     #[schemars(length(max = 40))]
     fullname_override: String,
     /// Labels of every resource of the chart.
     common_labels: BTreeMap<String, String>,
     image: Image,
-    /// Secrets with logins for the registry, as in a Pod. For the operator's own pods; brokers have
-    /// `spec.image.pullSecrets` of their Cluster.
+    /// Image pull Secrets of the chart's pods. Brokers use `spec.image.pullSecrets` of their
+    /// Cluster.
     image_pull_secrets: Vec<SecretName>,
-    /// Image of brokers whose Cluster names none, as a whole reference. Empty: the operator's own.
-    /// A Cluster that exists keeps what it runs.
+    /// Default broker image of new Clusters, as a full reference. Empty: the operator's image.
     broker_image: String,
-    /// Namespaces whose Clusters are operated, and the only ones in which the operator may touch
-    /// workloads. They must exist. Empty: the release's own. Topics are watched in all namespaces.
+    /// Namespaces in which the operator runs Clusters. They must exist. Empty: the release
+    /// namespace. Topics are watched in all namespaces.
     #[schemars(
         inner(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")),
         extend("uniqueItems" = true)
     )]
     cluster_namespaces: Vec<String>,
-    /// How many operators run. One of them acts, by a Lease; a second one shortens a failover.
+    /// Number of operator pods. One is active. A second one shortens failover.
     #[schemars(range(min = 0, max = 10))]
     replicas: i32,
-    /// What is logged: error, warn, info, debug or trace, or directives by module.
+    /// Log level: error, warn, info, debug or trace, or directives per module.
     #[schemars(regex(pattern = LOG_LEVEL))]
     log_level: String,
-    /// Form of a log line: json or text.
+    /// Log format: json or text.
     log_format: LogFormat,
-    /// More variables of the operator, as in a container.
+    /// Extra environment variables of the operator.
     extra_env: Vec<Variable>,
-    /// More arguments of the operator.
+    /// Extra arguments of the operator.
     extra_args: Vec<String>,
     crds: Crds,
     rbac: Rbac,
     service_account: ServiceAccount,
     /// CPU and memory of the operator.
     resources: Object,
-    /// Labels that a node must have, for all pods of the chart.
+    /// Node selector of the chart's pods.
     node_selector: BTreeMap<String, String>,
-    /// Taints that all pods of the chart tolerate.
+    /// Tolerations of the chart's pods.
     tolerations: Vec<Object>,
-    /// Where pods of the chart may or should run, as in a Pod.
+    /// Affinity of the chart's pods.
     affinity: Object,
-    /// How several operators spread, as in a Pod.
+    /// Topology spread constraints of the operator's pods.
     topology_spread_constraints: Vec<Object>,
     /// PriorityClass of all pods of the chart.
     priority_class_name: String,
@@ -115,11 +117,11 @@ impl Default for Values {
     }
 }
 
-/// What a parent chart shares with its subcharts. Open: a parent may share more than is read here.
+/// Values shared by a parent chart. Unknown keys are allowed here.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 struct Global {
-    /// Registry of every image, instead of `image.registry`.
+    /// Overrides `image.registry`.
     image_registry: String,
 }
 
@@ -127,7 +129,7 @@ struct Global {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 struct Image {
-    /// Host of the registry; empty leaves it to the nodes.
+    /// Registry host. Empty: the container runtime's default.
     registry: String,
     /// Name of the image in the registry.
     #[schemars(length(min = 1))]
@@ -135,10 +137,10 @@ struct Image {
     /// Tag. Empty: the chart's appVersion.
     #[schemars(regex(pattern = r"^([A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?$"))]
     tag: String,
-    /// Digest, `sha256:...`; it is used instead of the tag.
+    /// Image digest, `sha256:...`. Overrides the tag.
     #[schemars(regex(pattern = r"^(sha256:[0-9a-f]{64})?$"))]
     digest: String,
-    /// When the node pulls the image: Always, IfNotPresent or Never.
+    /// Pull policy: Always, IfNotPresent or Never.
     pull_policy: PullPolicy,
 }
 
@@ -172,7 +174,7 @@ enum LogFormat {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SecretName {
-    /// Its name.
+    /// The name.
     #[schemars(length(min = 1))]
     name: String,
 }
@@ -181,7 +183,7 @@ struct SecretName {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct Variable {
-    /// Its name.
+    /// The name.
     #[schemars(length(min = 1))]
     name: String,
     /// Its value, a string: numbers need quotes.
@@ -196,10 +198,10 @@ struct Variable {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct Crds {
-    /// Install the definitions of Cluster and Topic, and upgrade them.
+    /// Install and upgrade the CRDs of Cluster and Topic.
     install: bool,
-    /// Leave them when the release is uninstalled. Deleting them deletes every Cluster and Topic:
-    /// brokers stop, volumes stay.
+    /// Keep the CRDs on uninstall. Deleting them deletes every Cluster and Topic: brokers stop,
+    /// volumes stay.
     keep: bool,
 }
 
@@ -218,8 +220,7 @@ impl Default for Crds {
 struct Rbac {
     /// Create the operator's roles and bind them.
     create: bool,
-    /// Let those who may view or edit a namespace view or edit its Clusters and Topics: adds to the
-    /// ClusterRoles view, edit and admin.
+    /// Add Clusters and Topics to the ClusterRoles view, edit and admin.
     aggregate: bool,
 }
 
@@ -238,9 +239,9 @@ impl Default for Rbac {
 struct ServiceAccount {
     /// Create the operator's ServiceAccount.
     create: bool,
-    /// Its name. Empty: the operator's; or default, if none is created.
+    /// Name of the ServiceAccount. Empty: the operator's name, or `default` if `create` is false.
     name: String,
-    /// Its annotations.
+    /// Annotations of the ServiceAccount.
     annotations: BTreeMap<String, String>,
 }
 
@@ -254,12 +255,15 @@ impl Default for ServiceAccount {
     }
 }
 
-/// How the operator's metrics are found.
+/// Monitoring with Prometheus and Grafana.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 struct Metrics {
     service: MetricsService,
     pod_monitor: PodMonitor,
+    broker_pod_monitor: BrokerPodMonitor,
+    alerts: Alerts,
+    dashboard: Dashboard,
 }
 
 /// A Service for metrics.
@@ -270,25 +274,72 @@ struct MetricsService {
     enabled: bool,
 }
 
-/// What the Prometheus operator reads.
+/// A PodMonitor for the operator.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct PodMonitor {
-    /// Create a PodMonitor; the Prometheus operator's definitions must be there.
+    /// Create a PodMonitor for the operator. Needs the Prometheus Operator.
     enabled: bool,
-    /// Labels by which Prometheus chooses it.
+    /// Labels that match the podMonitorSelector of your Prometheus.
     labels: BTreeMap<String, String>,
-    /// How often to scrape, such as `30s`. Empty: as Prometheus has it.
-    #[schemars(regex(pattern = r"^([0-9]+(ms|s|m|h))*$"))]
+    /// Scrape interval, such as `30s`. Empty: the default of your Prometheus.
+    #[schemars(regex(pattern = INTERVAL))]
     interval: String,
+}
+
+/// A PodMonitor for brokers.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+struct BrokerPodMonitor {
+    /// Create a PodMonitor for all brokers in `clusterNamespaces`. Needs the Prometheus Operator.
+    enabled: bool,
+    /// Labels that match the podMonitorSelector of your Prometheus.
+    labels: BTreeMap<String, String>,
+    /// Scrape interval, such as `30s`. Empty: the default of your Prometheus.
+    #[schemars(regex(pattern = INTERVAL))]
+    interval: String,
+}
+
+/// Alerting rules.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+struct Alerts {
+    /// Create a PrometheusRule. The alerts use the labels that `metrics.brokerPodMonitor` adds.
+    enabled: bool,
+    /// Labels that match the ruleSelector of your Prometheus.
+    labels: BTreeMap<String, String>,
+    /// Names of alerts to leave out.
+    disabled: Vec<String>,
+}
+
+/// A Grafana dashboard.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+struct Dashboard {
+    /// Create a ConfigMap with the Grafana dashboard.
+    enabled: bool,
+    /// Labels that Grafana's dashboard sidecar looks for.
+    labels: BTreeMap<String, String>,
+    /// Namespace of the ConfigMap. Empty: the release namespace.
+    namespace: String,
+}
+
+impl Default for Dashboard {
+    fn default() -> Dashboard {
+        Dashboard {
+            enabled: false,
+            labels: [("grafana_dashboard".to_owned(), "1".to_owned())].into(),
+            namespace: String::new(),
+        }
+    }
 }
 
 /// What runs before the release is uninstalled.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct UninstallHook {
-    /// Take the finalizers off all Topics and Clusters before the operator goes, so that no
-    /// namespace waits for it for ever. Nothing that they hold is deleted.
+    /// Remove the finalizers from all Topics and Clusters on uninstall, so that their namespaces
+    /// can be deleted later. No data is deleted.
     enabled: bool,
 }
 
@@ -302,8 +353,8 @@ impl Default for UninstallHook {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct Test {
-    /// Cluster that `helm test` writes a record to and reads it back from. It must be in the
-    /// release's namespace, or in the first of `clusterNamespaces` if that is not one of them.
+    /// Cluster that `helm test` uses. It must be in the release namespace. If `clusterNamespaces`
+    /// excludes that namespace, it must be in the first one listed.
     #[schemars(length(max = 44), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
     cluster: String,
 }

@@ -1,0 +1,153 @@
+//! The metrics of a cluster, and the dashboard and alerts of the Helm chart that use them.
+
+use std::time::{Duration, Instant};
+
+use headwater_broker::metrics::{GroupLag, GroupTopic};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+
+use super::chart::{self, Query, Scraped};
+use super::cluster::{empty, start, wait};
+use super::*;
+
+impl Harness {
+    /// The body of `/metrics`.
+    pub(super) async fn scrape(&self) -> String {
+        let mut stream = TcpStream::connect(self.broker.http_address())
+            .await
+            .unwrap();
+        let request = "GET /metrics HTTP/1.0\r\n\r\n";
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).await.unwrap();
+        answer.split_once("\r\n\r\n").unwrap().1.to_owned()
+    }
+
+    /// Waits until one scrape has all these samples.
+    async fn reports(&self, samples: &[&str]) {
+        let deadline = Instant::now() + Duration::from_secs(60);
+        loop {
+            let text = self.scrape().await;
+            let is_missing = |sample: &&&str| !text.contains(&format!("\nheadwater_{sample}\n"));
+            let Some(missing) = samples.iter().find(is_missing) else {
+                return;
+            };
+            assert!(Instant::now() < deadline, "no {missing} in\n{text}");
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_chart_uses_only_metrics_and_labels_that_a_broker_exposes() {
+    let mut harness = Harness::start().await;
+    harness.create("orders", 1).await;
+    harness.produce("orders", 0, &["a"]).await;
+    let beyond_the_end = harness.fetch("orders", 0, offset(9)).await.unwrap();
+    assert!(beyond_the_end.error.is_some());
+    harness
+        .reports(&["brokers 1", "quorum_has_leader 1", "leaders 1"])
+        .await;
+    // The broker measures the lag of real groups only every 15 seconds.
+    let group = GroupTopic {
+        namespace: "default".to_owned(),
+        group: "billing".to_owned(),
+        topic: "default/orders".to_owned(),
+    };
+    let groups = &harness.broker.facade().metrics.groups;
+    let text = loop {
+        groups.show(1, [(group.clone(), GroupLag::default())].into());
+        let text = harness.scrape().await;
+        if text.matches("\"billing\"").count() >= 2 {
+            break text;
+        }
+    };
+
+    let monitor = chart::broker_pod_monitor();
+    let added = &monitor["spec"]["podMetricsEndpoints"][0]["relabelings"][0]["targetLabel"];
+    let scraped = Scraped::new(&text, &["namespace", "pod", added.as_str().unwrap()]);
+    for query in chart::queries()
+        .iter()
+        .filter(|query| !query.is_for_operator())
+    {
+        assert_eq!(scraped.check(query), Ok(()), "{}", query.expr);
+    }
+}
+
+#[test]
+fn the_comparison_finds_wrong_metrics_labels_and_values() {
+    let scraped = Scraped::new("lag{pod=\"x\",group=\"a\"} 1\n", &["pod"]);
+    for (expr, text, expected) in [
+        ("max by (exported_pod) (lag{pod=\"$pod\"})", "", None),
+        ("rate(lag[5m]) / lags", "", Some("no metric lags")),
+        ("lag{topic=\"a\"}", "", Some("no label topic")),
+        ("lag{group=~\"a|b\"}", "", Some("no value b")),
+        ("sum by (topic) (lag)", "", Some("no label topic")),
+        ("lag", "{{ $labels.topic }}", Some("no label topic")),
+        (
+            "sum by (group) (lag)",
+            "{{pod}}",
+            Some("the result drops pod"),
+        ),
+        ("sum(lag)", "{{pod}}", Some("the result drops pod")),
+    ] {
+        let query = Query {
+            expr: expr.to_owned(),
+            text: text.to_owned(),
+        };
+        assert_eq!(scraped.check(&query).err().as_deref(), expected, "{expr}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn metrics_show_a_stopped_broker_and_then_the_lost_quorum() {
+    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+    for (name, partitions, replicas, minimum) in
+        [("single", 3, 1, 1), ("strict", 2, 3, 3), ("usual", 4, 3, 2)]
+    {
+        let topic = v1::Topic {
+            name: name.to_owned(),
+            partitions,
+            replication_factor: replicas,
+            config: Some(v1::TopicConfig {
+                min_in_sync_replicas: Some(minimum),
+                ..v1::TopicConfig::default()
+            }),
+            ..v1::Topic::default()
+        };
+        let request = CreateTopicRequest {
+            topic: Some(topic),
+            validate_only: false,
+        };
+        brokers[0].topics.create_topic(request).await.unwrap();
+        wait(&brokers[0], name, |partition| {
+            partition.isr.len() == replicas as usize
+        })
+        .await;
+    }
+    let healthy = [
+        "brokers 3",
+        "brokers_fenced 0",
+        "quorum_voters 3",
+        "partitions_without_leader 0",
+        "partitions_below_min_in_sync 0",
+        "partitions_under_replicated 0",
+    ];
+    brokers[0].reports(&healthy).await;
+
+    brokers.remove(2).broker.stop().await.unwrap();
+    let degraded = [
+        "brokers_fenced 1",
+        "quorum_has_leader 1",
+        "partitions_without_leader 1",
+        "partitions_below_min_in_sync 2",
+        "partitions_under_replicated 6",
+        "findings_by_reason{reason=\"NO_LEADER\",severity=\"critical\"} 1",
+    ];
+    for broker in &brokers {
+        broker.reports(&degraded).await;
+    }
+
+    brokers.remove(1).broker.stop().await.unwrap();
+    brokers[0].reports(&["quorum_has_leader 0"]).await;
+}

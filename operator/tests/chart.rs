@@ -1,0 +1,88 @@
+//! The chart's monitoring and the routing examples match what the operator exposes and creates.
+
+#[path = "../../broker/tests/chart/mod.rs"]
+mod chart;
+
+use headwater_operator::metrics::{Metrics, Outcome, RequestLabels};
+use prometheus_client::encoding::text::encode;
+use prometheus_client::registry::Registry;
+use serde::Deserialize as _;
+use serde_json::Value;
+
+/// The objects of Cluster `demo`. A unit test keeps this file equal to what the operator creates.
+const CHILDREN: &str = "operator/src/cluster/tests/minimal-children.yaml";
+
+/// The object named `demo` of this kind in a YAML file.
+fn demo(path: &str, kind: &str) -> Value {
+    serde_yaml::Deserializer::from_str(&chart::read(path))
+        .map(|document| Value::deserialize(document).unwrap())
+        .find(|object| object["kind"] == kind && object["metadata"]["name"] == "demo")
+        .expect(kind)
+}
+
+fn named<'a>(list: &'a Value, name: &str) -> &'a Value {
+    let mut items = list.as_array().unwrap().iter();
+    items.find(|item| item["name"] == name).expect(name)
+}
+
+#[test]
+fn the_chart_uses_only_metrics_and_labels_that_the_operator_exposes() {
+    let mut registry = Registry::default();
+    let metrics = Metrics::register(&mut registry);
+    let outcome = Outcome {
+        kind: "Topic",
+        result: "error",
+    };
+    metrics.reconciliations.get_or_create(&outcome).inc();
+    let request = RequestLabels {
+        method: "GET".to_owned(),
+        resource: "pods".to_owned(),
+    };
+    metrics.requests.get_or_create(&request).inc();
+    let mut text = String::new();
+    encode(&mut text, &registry).unwrap();
+    let scraped = chart::Scraped::new(&text, &["namespace", "pod"]);
+    for query in chart::queries()
+        .iter()
+        .filter(|query| query.is_for_operator())
+    {
+        assert_eq!(scraped.check(query), Ok(()), "{}", query.expr);
+    }
+}
+
+#[test]
+fn the_pod_monitor_finds_broker_pods_and_their_cluster() {
+    let pod = &demo(CHILDREN, "StatefulSet")["spec"]["template"];
+    let labels = pod["metadata"]["labels"].as_object().unwrap();
+    let monitor = &chart::broker_pod_monitor()["spec"];
+    for (label, value) in monitor["selector"]["matchLabels"].as_object().unwrap() {
+        assert_eq!(labels.get(label), Some(value));
+    }
+    let endpoint = &monitor["podMetricsEndpoints"][0];
+    let ports = &named(&pod["spec"]["containers"], "broker")["ports"];
+    assert_eq!(
+        named(ports, endpoint["port"].as_str().unwrap())["containerPort"],
+        7680
+    );
+    let source = labels.iter().find(|(label, _)| {
+        let label = label.replace(['.', '/', '-'], "_");
+        endpoint["relabelings"][0]["sourceLabels"][0]
+            == format!("__meta_kubernetes_pod_label_{label}")
+    });
+    assert_eq!(source.unwrap().1, "demo");
+}
+
+#[test]
+fn the_ingress_and_the_gateway_lead_to_the_grpc_port() {
+    let service = demo(CHILDREN, "Service");
+    let grpc = (
+        &service["metadata"]["name"],
+        &named(&service["spec"]["ports"], "grpc")["port"],
+    );
+    let ingress = demo("examples/kubernetes/ingress.yaml", "Ingress");
+    let backend = &ingress["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"];
+    assert_eq!((&backend["name"], &backend["port"]["number"]), grpc);
+    let route = demo("examples/kubernetes/gateway.yaml", "GRPCRoute");
+    let backend = &route["spec"]["rules"][0]["backendRefs"][0];
+    assert_eq!((&backend["name"], &backend["port"]), grpc);
+}
