@@ -119,7 +119,7 @@ impl Brokers {
         let context = context.map(|name| format!(" --kube-context {name}"));
         let what = format!("no broker of Cluster {} is ready", self.full_name());
         Failure::new(what).why(why).fix(format!(
-            "`headwater k8s status {cluster} -n {namespace}{}` shows what keeps it",
+            "`headwater k8s status {cluster} -n {namespace}{}` shows why",
             context.unwrap_or_default()
         ))
     }

@@ -38,7 +38,9 @@ impl Refusal {
         let failure = Failure::new(format!("cannot {doing}"))
             .exit(Exit::Timeout)
             .why(format!("{whom} did not answer within {after:?}"))
-            .fix("wait longer with --timeout 2m, or name another Kubernetes with --kube-context NAME");
+            .fix(
+                "wait longer with --timeout 2m, or choose another context with --kube-context NAME",
+            );
         Refusal::from(failure)
     }
 }
@@ -72,18 +74,16 @@ fn explain(doing: &str, error: &kube::Error, whom: &str) -> Failure {
             match status.code {
                 401 => failure
                     .fix("log in to Kubernetes again; `kubectl auth whoami` shows who you are"),
-                403 => {
-                    failure.fix("ask for that right, or name a namespace where you have it with -n")
-                }
+                403 => failure.fix("ask for that right, or choose another namespace with -n"),
                 404 => failure.exit(Exit::NotFound),
                 _ => failure,
             }
         }
         kube::Error::Auth(cause) => Failure::new("cannot log in to Kubernetes")
             .why(chain(cause))
-            .fix("run the login of your Kubernetes again, then this command"),
+            .fix("log in to Kubernetes again, then retry"),
         kube::Error::SerdeError(_) => failure
-            .why(format!("an answer of {whom} cannot be understood: {error}"))
+            .why(format!("cannot parse a response of {whom}: {error}"))
             .fix("use a `headwater` of the same version as the operator"),
         kube::Error::UpgradeConnection(cause) => {
             failure.why(format!("{whom} opened no tunnel: {cause}"))
@@ -96,7 +96,15 @@ fn explain(doing: &str, error: &kube::Error, whom: &str) -> Failure {
 fn unreachable(cause: &dyn Error, whom: &str) -> Failure {
     Failure::new("cannot reach Kubernetes")
         .why(format!("{whom}: {}", chain(cause)))
-        .fix("is it running, and are you on its network? --kube-context NAME names another one")
+        .fix("check the API server and your network, or choose another context with --kube-context NAME")
+}
+
+/// What failed and why, in one line.
+pub(crate) fn in_one_line(failure: &Failure) -> String {
+    match &failure.why {
+        Some(why) => format!("{}: {}", failure.what, why.replace('\n', "; ")),
+        None => failure.what.clone(),
+    }
 }
 
 /// The error and its causes, each said once.

@@ -6,25 +6,17 @@
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
-use k8s_openapi::api::core::v1::Pod;
-use kube::api::Portforwarder;
-use tokio::io::{AsyncWriteExt as _, copy, split};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
-use super::Refusal;
 use super::brokers::{Brokers, CLIENT_PORT, Chosen, POD_INTERVAL, POD_WAIT};
+use super::{PodConnection, Refusal, in_one_line};
 use crate::failure::{Failure, Outcome};
 
 /// Connections at a time; each takes a socket here, one at the API server, and up to 2 MiB.
 const CONNECTIONS_MAX: usize = 256;
-/// A tunnel that has not come about by then will not: the pod's node may be gone.
-const TUNNEL_TIMEOUT: Duration = Duration::from_secs(5);
-/// What is under way when one side has closed may arrive until then.
-const LINGER: Duration = Duration::from_secs(1);
 
 /// What happens to the connections, for people.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,11 +53,7 @@ impl Forward {
         first: Chosen,
         tell: impl Tell,
     ) -> Outcome<Forward> {
-        let listener = TcpListener::bind(("127.0.0.1", 0)).await;
-        let listener = listener.map_err(|error| {
-            Failure::new("cannot listen on a port of this machine").why(error.to_string())
-        })?;
-        Forward::start(brokers, listener, CLIENT_PORT, first, tell)
+        Forward::start(brokers, free_port().await?, CLIENT_PORT, first, tell)
     }
 
     /// Forwards what comes to `listener` to `port` of a ready pod, at first of `first`.
@@ -76,9 +64,9 @@ impl Forward {
         first: Chosen,
         tell: impl Tell,
     ) -> Outcome<Forward> {
-        let address = listener.local_addr().map_err(|error| {
-            Failure::new("cannot learn the port of this machine").why(error.to_string())
-        })?;
+        let address = listener
+            .local_addr()
+            .map_err(|error| Failure::new("cannot read the local port").why(error.to_string()))?;
         let router = Router {
             brokers,
             port,
@@ -111,10 +99,16 @@ impl News {
     pub(crate) fn trouble(&self) -> Option<String> {
         match self {
             News::Moved { .. } => None,
-            News::Nowhere(why) => Some(format!("a connection was ended: {why}")),
-            News::Cut { pod, why } => Some(format!("a connection to pod {pod} was cut off: {why}")),
+            News::Nowhere(why) => Some(format!("cannot forward a connection: {why}")),
+            News::Cut { pod, why } => Some(format!("lost a connection to pod {pod}: {why}")),
         }
     }
+}
+
+/// Listens on a free loopback port.
+pub(super) async fn free_port() -> Outcome<TcpListener> {
+    let listener = TcpListener::bind(("127.0.0.1", 0)).await;
+    listener.map_err(|error| Failure::new("cannot listen on a local port").why(error.to_string()))
 }
 
 /// Accepts until it is dropped, and the connections with it.
@@ -139,14 +133,11 @@ async fn connection(router: Arc<Router>, local: TcpStream) {
     let _ = local.set_nodelay(true);
     match router.tunnel().await {
         Ok((pod, tunnel)) => {
-            if let Err(why) = carry(local, tunnel, router.port).await {
+            if let Err(why) = tunnel.carry(local).await {
                 router.complain(News::Cut { pod, why });
             }
         }
-        Err(failure) => {
-            let why = failure.why.map(|why| format!(": {why}"));
-            router.complain(News::Nowhere(failure.what + &why.unwrap_or_default()));
-        }
+        Err(failure) => router.complain(News::Nowhere(in_one_line(&failure))),
     }
 }
 
@@ -162,7 +153,7 @@ struct Router {
 
 impl Router {
     /// A tunnel to a ready pod, and its name. Waits a while for a pod to become ready.
-    async fn tunnel(&self) -> Outcome<(String, Portforwarder)> {
+    async fn tunnel(&self) -> Outcome<(String, PodConnection)> {
         let deadline = Instant::now() + POD_WAIT;
         loop {
             let refusal = match self.attempt().await {
@@ -176,32 +167,39 @@ impl Router {
         }
     }
 
-    async fn attempt(&self) -> Result<(String, Portforwarder), Refusal> {
+    async fn attempt(&self) -> Result<(String, PodConnection), Refusal> {
         let preferred = self.current().uid.clone();
-        let Brokers {
-            kubernetes,
-            namespace,
-            ..
-        } = &self.brokers;
-        let api = kubernetes.api::<Pod>(Some(namespace));
+        let ready = self.brokers.ready(Some(&preferred)).await?;
         let mut last = None;
-        for pod in self.brokers.ready(Some(&preferred)).await? {
-            let doing = format!("open a tunnel to pod {}", pod.name);
-            let ports = [self.port];
-            let opening = kubernetes.ask(&doing, api.portforward(&pod.name, &ports));
-            match timeout(TUNNEL_TIMEOUT, opening).await {
-                Ok(Ok(tunnel)) => {
-                    self.moved(&pod);
-                    return Ok((pod.name, tunnel));
+        for pod in &ready {
+            let opened = match ready.len() {
+                1 => self.open(pod, self.port).await,
+                _ => self.open_if_alive(pod).await,
+            };
+            match opened {
+                Ok(connection) => {
+                    self.moved(pod);
+                    return Ok((pod.name.clone(), connection));
                 }
-                Ok(Err(refusal)) => last = Some(refusal),
-                Err(_) => {
-                    let why = format!("it did not come about within {TUNNEL_TIMEOUT:?}");
-                    last = Some(Failure::new(format!("cannot {doing}")).why(why).into());
-                }
+                Err(refusal) => last = Some(refusal),
             }
         }
         Err(last.expect("there was at least one ready pod"))
+    }
+
+    /// Kubernetes lists a dead or frozen broker as ready until its probes fail, so the broker must answer first.
+    async fn open_if_alive(&self, pod: &Chosen) -> Result<PodConnection, Refusal> {
+        let mut grpc = self.open(pod, CLIENT_PORT).await?;
+        grpc.wait_for_broker().await?;
+        match self.port {
+            CLIENT_PORT => Ok(grpc),
+            port => self.open(pod, port).await,
+        }
+    }
+
+    async fn open(&self, pod: &Chosen, port: u16) -> Result<PodConnection, Refusal> {
+        let brokers = &self.brokers;
+        PodConnection::open(&brokers.kubernetes, &brokers.namespace, &pod.name, port).await
     }
 
     fn moved(&self, pod: &Chosen) {
@@ -226,33 +224,4 @@ impl Router {
     fn current(&self) -> std::sync::MutexGuard<'_, Chosen> {
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// Carries bytes both ways until one side ends.
-async fn carry(local: TcpStream, mut tunnel: Portforwarder, port: u16) -> Result<(), String> {
-    let (Some(pod), Some(trouble)) = (tunnel.take_stream(port), tunnel.take_error(port)) else {
-        return Err("the tunnel has no stream".to_owned());
-    };
-    let (mut from_pod, mut to_pod) = split(pod);
-    let (mut from_local, mut to_local) = local.into_split();
-    let up = async {
-        // However it ends, nothing more will come from this side.
-        let _ = copy(&mut from_local, &mut to_pod).await;
-        let _ = to_pod.shutdown().await;
-    };
-    let down = copy(&mut from_pod, &mut to_local);
-    tokio::pin!(up, down, trouble);
-    let outcome = tokio::select! {
-        _ = &mut down => Ok(()),
-        () = &mut up => {
-            let _ = timeout(LINGER, &mut down).await;
-            Ok(())
-        }
-        Some(why) = &mut trouble => {
-            let _ = timeout(LINGER, &mut down).await;
-            Err(why.trim().to_owned())
-        }
-    };
-    tunnel.abort();
-    outcome
 }

@@ -1,7 +1,9 @@
 //! The way to Kubernetes: which API server, the brokers' pods, and tunnels to them.
 
+pub(crate) mod ask;
 pub(crate) mod brokers;
 mod config;
+mod connection;
 mod failure;
 pub(crate) mod forward;
 pub(crate) mod lease;
@@ -18,7 +20,8 @@ use kube::core::NamespaceResourceScope;
 use kube::{Client, Resource, ResourceExt as _};
 use serde::de::DeserializeOwned;
 
-pub(crate) use self::failure::Refusal;
+pub(crate) use self::connection::PodConnection;
+pub(crate) use self::failure::{Refusal, in_one_line};
 pub(crate) use self::tunnel::{Tunnel, ready_pod};
 
 use crate::failure::{Exit, Failure, Outcome};
@@ -127,6 +130,12 @@ impl Kubernetes {
         }
     }
 
+    /// The API server's version.
+    pub(crate) async fn version(&self) -> Result<String, Refusal> {
+        let request = self.client.apiserver_version();
+        Ok(self.ask("read the version", request).await?.git_version)
+    }
+
     /// All of a kind in one namespace, or in all.
     pub(crate) async fn list<K>(
         &self,
@@ -151,12 +160,12 @@ impl Kubernetes {
         let params = ListParams::default();
         let listed = self.list("Clusters", namespace, &params).await;
         listed.map_err(|refusal| match refusal.missing {
-            true => Failure::new("Headwater is not installed in this Kubernetes")
+            true => Failure::new("Headwater is not installed in this Kubernetes cluster")
                 .exit(Exit::NotFound)
-                .why(format!("{} knows no clusters.headwater.dev", self.whom))
+                .why(format!("{} has no CRD clusters.headwater.dev", self.whom))
                 .fix(
                     "install the chart: helm install headwater charts/headwater -n headwater \
-                     --create-namespace\nor name another Kubernetes with --kube-context NAME",
+                     --create-namespace\nor choose another context with --kube-context NAME",
                 ),
             false => refusal.failure,
         })
@@ -175,7 +184,7 @@ fn choose(mut clusters: Vec<Cluster>, namespace: &str, name: Option<&str>) -> Ou
     let found = match name {
         Some(name) => names.iter().position(|known| known == name),
         None if names.len() > 1 => {
-            return Err(Failure::usage("which Cluster?")
+            return Err(Failure::usage("the namespace has several Clusters")
                 .why(format!("namespace {namespace} has {}", names.join(", ")))
                 .fix("name one of them"));
         }
@@ -198,7 +207,9 @@ pub(crate) fn no_cluster(namespace: &str, name: Option<&str>, known: &[String]) 
         [] => failure,
         known => failure.why(format!("its Clusters are {}", known.join(", "))),
     };
-    failure.fix("`headwater k8s status -A` shows the Clusters of all namespaces; -n names one")
+    failure.fix(
+        "`headwater k8s status -A` shows the Clusters of all namespaces; -n selects a namespace",
+    )
 }
 
 #[cfg(test)]

@@ -34,7 +34,7 @@ async fn open(cluster: &InKubernetes, session: &Session) -> Outcome<Forward> {
     Forward::to_clients(brokers, pod, move |news| match (&news, news.trouble()) {
         (_, Some(trouble)) => talk.note(trouble),
         (News::Moved { pod, .. }, None) if verbose => {
-            talk.note(format!("talks to pod {pod} now"));
+            talk.note(format!("switched to pod {pod}"));
         }
         _ => {}
     })

@@ -13,7 +13,7 @@ use tungstenite::{Message, WebSocket};
 
 use crate::support::{Run, finish, program};
 
-/// What there is at a path; `None` is 404, as for kinds that are not known.
+/// What there is at a path; `None` is 404, as for kinds that are not known. A string is sent as plain text.
 type Objects = dyn Fn(&str) -> Option<Value> + Send + Sync;
 
 /// The server, and a kubeconfig that leads to it.
@@ -33,8 +33,6 @@ struct State {
 impl Api {
     /// Starts one; it ends with the tests.
     pub(crate) fn start(objects: impl Fn(&str) -> Option<Value> + Send + Sync + 'static) -> Api {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
-        let address = listener.local_addr().expect("it is bound");
         let state = Arc::new(State {
             objects: Box::new(objects),
             asked: Mutex::default(),
@@ -42,12 +40,7 @@ impl Api {
             tunnels: Mutex::default(),
         });
         let shared = Arc::clone(&state);
-        std::thread::spawn(move || {
-            for stream in listener.incoming().flatten() {
-                let state = Arc::clone(&shared);
-                std::thread::spawn(move || state.serve(stream));
-            }
-        });
+        let address = server(move |stream| shared.serve(stream));
         let dir = tempfile::tempdir().expect("a directory");
         let kubeconfig = format!(
             "current-context: here\n\
@@ -77,15 +70,15 @@ impl Api {
         finish(self.command().args(args))
     }
 
-    /// Every request so far: method, path, body.
+    /// Every request so far: method, path with query, body.
     pub(crate) fn asked(&self) -> Vec<String> {
         self.state.asked.lock().expect("no panic").clone()
     }
 
-    /// Where tunnels to a pod end. Those to other pods are forbidden.
-    pub(crate) fn backend(&self, pod: &str, address: SocketAddr) {
+    /// Where tunnels to `POD:PORT` end. Other tunnels are forbidden.
+    pub(crate) fn backend(&self, target: &str, address: SocketAddr) {
         let mut backends = self.state.backends.lock().expect("no panic");
-        backends.insert(pod.to_owned(), address);
+        backends.insert(target.to_owned(), address);
     }
 
     /// Ends all tunnels, as when their pod ends.
@@ -117,14 +110,20 @@ impl State {
             let mut words = head.split(' ');
             let (method, target) = (words.next().unwrap_or(""), words.next().unwrap_or(""));
             let path = target.split('?').next().unwrap_or_default();
-            let asked = format!("{method} {path} {}", String::from_utf8_lossy(&body));
+            let asked = format!(
+                "{method} {} {}",
+                target.trim_end_matches('?'),
+                String::from_utf8_lossy(&body)
+            );
             let asked = asked.trim().to_owned();
             self.asked.lock().expect("no panic").push(asked);
             if let Some(path) = path.strip_suffix("/portforward") {
                 let pod = path.rsplit('/').next().unwrap_or_default();
-                return self.tunnel(writer, pod, &head);
+                let (_, port) = target.split_once("ports=").expect("a port");
+                return self.tunnel(writer, pod, port.parse().expect("a port"), &head);
             }
             let (status, text) = match (self.objects)(path) {
+                Some(Value::String(text)) => ("200 OK", text),
                 Some(value) => ("200 OK", value.to_string()),
                 None => ("404 Not Found", "404 page not found\n".to_owned()),
             };
@@ -141,8 +140,13 @@ impl State {
 
     /// Carries bytes between a websocket and the pod's backend: channel 0 is data, 1 is errors, and
     /// each begins with the port.
-    fn tunnel(&self, mut client: TcpStream, pod: &str, head: &str) {
-        let backend = self.backends.lock().expect("no panic").get(pod).copied();
+    fn tunnel(&self, mut client: TcpStream, pod: &str, port: u16, head: &str) {
+        let backend = self
+            .backends
+            .lock()
+            .expect("no panic")
+            .get(&format!("{pod}:{port}"))
+            .copied();
         let Some(backend) = backend else {
             // The client may have gone.
             let _ = client.write_all(b"HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n");
@@ -163,7 +167,7 @@ impl State {
         let writer = client.try_clone().expect("a second handle");
         let mut writer = WebSocket::from_raw_socket(writer, Role::Server, None);
         std::thread::spawn(move || {
-            let port = 7650_u16.to_le_bytes();
+            let port = port.to_le_bytes();
             for channel in [0, 1] {
                 let first = vec![channel, port[0], port[1]];
                 writer.send(Message::binary(first)).expect("it is open");
@@ -186,6 +190,19 @@ impl State {
         }
         let _ = to_backend.shutdown(Shutdown::Both);
     }
+}
+
+/// Listens on a free loopback port, and serves each connection on a thread of its own.
+pub(crate) fn server(serve: impl Fn(TcpStream) + Clone + Send + 'static) -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let address = listener.local_addr().expect("it is bound");
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let serve = serve.clone();
+            std::thread::spawn(move || serve(stream));
+        }
+    });
+    address
 }
 
 fn header<'a>(head: &'a str, name: &str) -> Option<&'a str> {

@@ -58,6 +58,7 @@ fn every_command_explains_itself() {
         "k8s",
         "k8s status",
         "k8s port-forward",
+        "k8s report",
         "k8s unstick",
         "completion",
     ];

@@ -10,16 +10,16 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::api_server::Api;
+use crate::api_server::{Api, server};
 #[cfg(feature = "embedded")]
 use crate::broker::Broker;
 use crate::support::{finish, program};
 
-fn list(items: &[Value]) -> Option<Value> {
+pub(crate) fn list(items: &[Value]) -> Option<Value> {
     Some(json!({"apiVersion": "v1", "kind": "List", "metadata": {}, "items": items}))
 }
 
-fn resource(kind: &str, name: &str, spec: &Value, message: &str) -> Value {
+pub(crate) fn resource(kind: &str, name: &str, spec: &Value, message: &str) -> Value {
     let condition = json!({
         "type": "Ready", "status": "True", "reason": "Ready", "message": message,
         "observedGeneration": 1, "lastTransitionTime": "2026-01-01T00:00:00Z",
@@ -31,7 +31,7 @@ fn resource(kind: &str, name: &str, spec: &Value, message: &str) -> Value {
     })
 }
 
-fn cluster(name: &str) -> Value {
+pub(crate) fn cluster(name: &str) -> Value {
     resource(
         "Cluster",
         name,
@@ -40,10 +40,10 @@ fn cluster(name: &str) -> Value {
     )
 }
 
-const SHOP: &str = "/apis/headwater.dev/v1alpha1/namespaces/shop";
+pub(crate) const SHOP: &str = "/apis/headwater.dev/v1alpha1/namespaces/shop";
 
 /// One Cluster with one Topic, and no pods.
-fn demo(path: &str) -> Option<Value> {
+pub(crate) fn demo(path: &str) -> Option<Value> {
     let topic = json!({"clusterRef": {"name": "demo"}});
     match path {
         path if path == format!("{SHOP}/clusters") => list(&[cluster("demo")]),
@@ -215,7 +215,7 @@ fn status_shows_what_there_is_and_what_could_not_be_read() {
         "✓ Cluster shop/demo is Ready",
         "1 Topic: all Ready",
         "there is no broker pod",
-        "findings: not asked: no broker of Cluster shop/demo is ready: it has no pods",
+        "health: unknown: no broker is ready",
     ] {
         assert!(
             run.stdout.contains(part),
@@ -321,37 +321,32 @@ fn under_the_name_of_a_plugin_it_is_one() {
     }
 }
 
-/// A Cluster with one ready pod.
-fn with_pod(path: &str, pod: &str) -> Option<Value> {
+/// A ready pod of Cluster `demo`.
+pub(crate) fn pod(name: &str) -> Value {
     let labels = json!({"app.kubernetes.io/instance": "demo"});
-    let pod = json!({
-        "metadata": {"name": pod, "namespace": "shop", "uid": pod, "labels": labels},
+    json!({
+        "metadata": {"name": name, "namespace": "shop", "uid": name, "labels": labels},
         "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]},
-    });
+    })
+}
+
+/// A Cluster with one ready pod.
+fn with_pod(path: &str, name: &str) -> Option<Value> {
     match path {
-        "/api/v1/namespaces/shop/pods" => list(&[pod]),
+        "/api/v1/namespaces/shop/pods" => list(&[pod(name)]),
         path => demo(path),
     }
 }
 
 /// Answers each line with its own name and the line.
 fn echo(name: &'static str) -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
-    let address = listener.local_addr().expect("it is bound");
-    std::thread::spawn(move || {
-        for stream in listener.incoming().flatten() {
-            std::thread::spawn(move || {
-                let reader = BufReader::new(stream.try_clone().expect("a second handle"));
-                let mut writer = stream;
-                for line in reader.lines().map_while(Result::ok) {
-                    if writeln!(writer, "{name}: {line}").is_err() {
-                        return;
-                    }
-                }
-            });
+    server(move |stream| {
+        for line in BufReader::new(&stream).lines().map_while(Result::ok) {
+            if writeln!(&stream, "{name}: {line}").is_err() {
+                return;
+            }
         }
-    });
-    address
+    })
 }
 
 /// A connection that says one line and hears another.
@@ -382,8 +377,8 @@ fn a_forwarded_port_outlives_its_pod_and_carries_many_connections() {
     static PODS: AtomicU32 = AtomicU32::new(0);
     let name = || ["demo-0", "demo-1"][PODS.load(Ordering::SeqCst) as usize];
     let api = Api::start(move |path| with_pod(path, name()));
-    api.backend("demo-0", echo("first"));
-    api.backend("demo-1", echo("second"));
+    api.backend("demo-0:7650", echo("first"));
+    api.backend("demo-1:7650", echo("second"));
     let mut command = api.command();
     command.args(["k8s", "port-forward", "--port", "0"]);
     let mut child = command.stderr(Stdio::piped()).spawn().expect("it starts");
@@ -456,8 +451,7 @@ fn who_may_not_open_tunnels_is_told_at_once() {
     // A pod without a backend: the API server forbids the tunnel.
     let api = Api::start(|path| with_pod(path, "demo-0"));
     let run = api.run(&["k8s", "status"]).exits(0);
-    let part = "not asked: cannot ask a broker: a connection was ended: cannot open a tunnel to \
-                pod demo-0";
+    let part = "demo-0: cannot open a tunnel to pod demo-0";
     assert!(run.stdout.contains(part), "{}", run.stdout);
     assert!(run.stdout.contains("HTTP status 403"), "{}", run.stdout);
 }
@@ -467,7 +461,7 @@ fn who_may_not_open_tunnels_is_told_at_once() {
 fn commands_that_use_an_imported_cluster_open_a_tunnel_of_their_own() {
     let broker = Broker::start();
     let api = Api::start(|path| with_pod(path, "demo-0"));
-    api.backend("demo-0", broker.endpoint.parse().expect("an address"));
+    api.backend("demo-0:7650", broker.endpoint.parse().expect("an address"));
     api.run(&["context", "import", "demo"]).exits(0);
     api.run(&["topic", "create", "orders"]).exits(0);
     let names = api.run(&["topic", "list", "-o", "name"]).exits(0);
@@ -480,5 +474,5 @@ fn commands_that_use_an_imported_cluster_open_a_tunnel_of_their_own() {
         .exits(0);
     assert_eq!(flights.stdout.lines().count(), 800);
     let status = api.run(&["k8s", "status"]).exits(0).stdout;
-    assert!(status.contains("own findings: ✓ healthy"), "{status}");
+    assert!(status.contains("health: ✓ healthy"), "{status}");
 }

@@ -11,10 +11,14 @@ mod groups;
 mod kubernetes;
 #[cfg(feature = "embedded")]
 mod produce;
+#[cfg(feature = "kubernetes")]
+mod report;
 #[cfg(feature = "embedded")]
 mod restore;
 #[cfg(feature = "embedded")]
 mod round_trip;
+#[cfg(feature = "embedded")]
+mod several_pods;
 mod support;
 mod tier;
 mod usage;

@@ -2,7 +2,7 @@
 
 #[cfg(feature = "embedded")]
 mod local;
-mod partitions;
+pub(super) mod partitions;
 
 use headwater_client::Error;
 use headwater_client::types::{
@@ -174,7 +174,7 @@ struct BrokerList {
 }
 
 #[derive(Serialize)]
-struct BrokerView {
+pub(super) struct BrokerView {
     broker_id: i32,
     address: String,
     state: &'static str,

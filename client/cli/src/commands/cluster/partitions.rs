@@ -136,7 +136,7 @@ struct PartitionList {
 }
 
 #[derive(Serialize)]
-struct PartitionView {
+pub(crate) struct PartitionView {
     topic: String,
     partition: i32,
     leader: i32,
@@ -148,7 +148,7 @@ struct PartitionView {
 }
 
 impl PartitionView {
-    fn of(topic: TopicMetadata) -> impl Iterator<Item = PartitionView> {
+    pub(crate) fn of(topic: TopicMetadata) -> impl Iterator<Item = PartitionView> {
         let TopicMetadata {
             name, partitions, ..
         } = topic;

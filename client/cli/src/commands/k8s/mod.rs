@@ -1,6 +1,7 @@
 //! `headwater k8s`, also `kubectl headwater`: clusters in Kubernetes.
 
 mod port_forward;
+mod report;
 mod status;
 mod unstick;
 
@@ -8,11 +9,10 @@ use crate::failure::{Failure, Outcome};
 use crate::kubernetes::{KubeArgs, Kubernetes};
 use crate::session::Session;
 
-/// Look after clusters in Kubernetes
+/// Manage Clusters in Kubernetes
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-With this program, or a link to it, in PATH as kubectl-headwater, `kubectl headwater status` is
-`headwater k8s status`.")]
+Link this program into PATH as kubectl-headwater to use it as a plugin: `kubectl headwater status`.")]
 pub(crate) struct Args {
     #[command(flatten)]
     kube: KubeArgs,
@@ -23,11 +23,13 @@ pub(crate) struct Args {
 /// What to do.
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// One screen: Clusters, brokers, storage, topics, warnings; exit code 1 if anything is amiss
+    /// Show Clusters with their brokers, volumes, Topics and warnings
     Status(status::Args),
-    /// Forward a port of this machine to a broker
+    /// Forward local ports to a Cluster
     PortForward(port_forward::Args),
-    /// Let go of what waits for an operator that is gone
+    /// Write a support bundle without secrets
+    Report(report::Args),
+    /// Remove finalizers that block deletion after the operator is gone
     Unstick(unstick::Args),
 }
 
@@ -44,15 +46,18 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let refused = session.endpoint_flag().map(|_| "--endpoint");
     if let Some(flag) = refused.or(session.context_flag().map(|_| "--context")) {
         return Err(
-            Failure::usage(format!("{flag} does not choose a Kubernetes"))
-                .why("it names a cluster of brokers by its address")
-                .fix("name a Kubernetes with --kube-context NAME, and a namespace with -n"),
+            Failure::usage(format!("{flag} does not apply to `headwater k8s`"))
+                .why("these commands connect to the Kubernetes API server")
+                .fix("use --kube-context NAME and -n NAMESPACE"),
         );
     }
     let connect = Kubernetes::connect(&args.kube, session.timeout);
     match args.command {
         Command::Status(args) => {
             crate::interruptible(async { status::run(args, &connect.await?, session).await }).await
+        }
+        Command::Report(args) => {
+            crate::interruptible(async { report::run(args, &connect.await?, session).await }).await
         }
         Command::Unstick(args) => {
             crate::interruptible(async { unstick::run(args, &connect.await?, session).await }).await
@@ -66,7 +71,7 @@ impl AllArgs {
     /// The namespace; `None` is all of them.
     fn namespace(&self, kubernetes: &Kubernetes, session: &Session) -> Outcome<Option<String>> {
         match (self.all_namespaces, session.namespace_flag()) {
-            (true, Some(_)) => Err(Failure::usage("-n and -A exclude each other")
+            (true, Some(_)) => Err(Failure::usage("-n and -A cannot be used together")
                 .fix("give -n NAMESPACE for one, or -A for all")),
             (true, None) => Ok(None),
             (false, given) => Ok(Some(kubernetes.namespace(given))),

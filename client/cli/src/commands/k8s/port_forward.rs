@@ -1,7 +1,7 @@
 //! `headwater k8s port-forward`.
 
 use std::io::ErrorKind;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 
 use kube::ResourceExt as _;
 use tokio::net::TcpListener;
@@ -13,29 +13,29 @@ use crate::kubernetes::{Kubernetes, ready_pod};
 use crate::session::Session;
 use crate::stop::stop_signal;
 
-/// Forward a port of this machine to a broker
+/// Forward local ports to a Cluster
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Any broker serves every topic, so one port is enough. When the pod is replaced the port stays, and
-new connections go to the new pod or to another one.
+Any broker serves every topic, so one port is enough. If the pod dies, the port stays open and new
+connections go to another ready pod.
 
   headwater k8s port-forward demo -n headwater
   headwater topic list                          in another terminal
 
-`headwater context import` makes such a port for each command by itself.")]
+A context from `headwater context import` needs no port-forward.")]
 pub(super) struct Args {
-    /// The Cluster; may be left out if the namespace has exactly one
+    /// The Cluster [default: the only one in the namespace]
     cluster: Option<String>,
-    /// Port of this machine for clients; 0 takes a free one
+    /// Local port for gRPC; 0 picks a free one
     #[arg(long, default_value_t = CLIENT_PORT)]
     port: u16,
-    /// Also forward port 9092, for Kafka clients; it cannot be another one, for the broker tells them this
+    /// Also forward port 9092 for Kafka clients; the port is fixed, because brokers advertise 127.0.0.1:9092
     #[arg(long)]
     kafka: bool,
-    /// Also forward this port of this machine to the broker's metrics and health
+    /// Local port for a broker's metrics and health endpoints
     #[arg(long, value_name = "PORT")]
     http_port: Option<u16>,
-    /// Address of this machine to listen on
+    /// Local address to listen on
     #[arg(long, default_value = "127.0.0.1")]
     address: String,
 }
@@ -51,10 +51,13 @@ pub(super) async fn run(args: Args, kubernetes: Kubernetes, session: &Session) -
             pod.name,
             brokers.full_name(),
         ));
+        if *to == KAFKA_PORT && forward.address().ip() != Ipv4Addr::LOCALHOST {
+            session.talk.note("warning: brokers tell Kafka clients to connect to 127.0.0.1:9092, whatever --address is");
+        }
         if !forward.address().ip().is_loopback() {
             let address = forward.address();
             session.talk.note(format!(
-                "whoever reaches {address} can read and write every topic"
+                "warning: anyone who reaches {address} can read and write every topic"
             ));
         }
     }
@@ -107,19 +110,19 @@ async fn listen(address: &str, port: u16, to: u16) -> Outcome<TcpListener> {
         match error.kind() {
             ErrorKind::AddrInUse if to == KAFKA_PORT => failure
                 .why("another program uses the port")
-                .fix("stop it (a Kafka on this machine?), or leave --kafka out"),
+                .fix("stop that program, or leave --kafka out"),
             ErrorKind::AddrInUse => {
                 let next = port.checked_add(1).unwrap_or(to);
                 failure.why("another program uses the port").fix(format!(
-                    "take another with {flag} {next}, or a free one with {flag} 0"
+                    "choose another with {flag} {next}, or a free one with {flag} 0"
                 ))
             }
             ErrorKind::PermissionDenied => failure
                 .why(error.to_string())
-                .fix(format!("take a port above 1023 with {flag} {to}")),
+                .fix(format!("choose a port above 1023 with {flag} {to}")),
             _ => failure
                 .why(error.to_string())
-                .fix("name an address of this machine with --address, such as 127.0.0.1"),
+                .fix("choose a local address with --address, such as 127.0.0.1"),
         }
     };
     TcpListener::bind((address, port)).await.map_err(failed)
@@ -127,7 +130,7 @@ async fn listen(address: &str, port: u16, to: u16) -> Outcome<TcpListener> {
 
 /// As people write it.
 fn show(address: SocketAddr) -> String {
-    match address.ip().is_loopback() && address.is_ipv4() {
+    match address.ip() == Ipv4Addr::LOCALHOST {
         true => format!("localhost:{}", address.port()),
         false => address.to_string(),
     }

@@ -19,23 +19,22 @@ use crate::units::{show_age, show_many};
 /// Changes of others that one finalizer is tried against.
 const ATTEMPTS: usize = 5;
 
-/// Let go of what waits for an operator that is gone
+/// Remove finalizers that block deletion after the operator is gone
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-A Topic or Cluster with deletion policy Delete waits, when it is deleted, for the operator to delete
-its data. If the operator was removed before, it waits for good, and its namespace with it. This
-takes Headwater's own finalizer off; the resource goes away and THE DATA STAYS: records in the
-cluster, volume claims in the namespace. Other finalizers are left alone.")]
+A deleted Topic or Cluster with deletionPolicy Delete waits for the operator to delete its data.
+Without an operator it waits forever and blocks the deletion of its namespace. This command removes
+Headwater's finalizer and no other. The resource is deleted. Its records and volume claims stay.")]
 pub(super) struct Args {
     #[command(flatten)]
     all_namespaces: AllArgs,
-    /// Also from those that are not being deleted, before the operator is removed for good
+    /// Include resources that are not being deleted
     #[arg(long)]
     all: bool,
-    /// Only say what would be done
+    /// Show the changes without making them
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(short, long)]
     yes: bool,
 }
@@ -99,7 +98,7 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
         return Ok(());
     }
     let question = format!(
-        "Take the finalizer off {}? The data stays.",
+        "Remove the finalizer from {}? The data stays.",
         show_many(stuck.len(), "resource")
     );
     session.talk.confirm(&question, args.yes)?;
@@ -108,8 +107,8 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
 
 fn warning(operator: &Operator) -> String {
     format!(
-        "warning: an operator is at work: {}\n  it does by itself what is waited for, and puts the \
-         finalizer back on what is not being deleted",
+        "warning: an operator is running: {}\n  it finishes deletions itself, and puts the \
+         finalizer back on other resources",
         operator.describe()
     )
 }
@@ -189,12 +188,12 @@ impl Stuck {
             Kind::Cluster => "its volume claims stay",
         };
         let mut text = format!(
-            "{kind:?} {namespace}/{name}, {state}: take {} off; {stays}",
+            "{kind:?} {namespace}/{name}, {state}: remove {}; {stays}",
             kind.finalizer()
         );
         if !self.others.is_empty() {
             let others = self.others.join(", ");
-            text.push_str(&format!("; it goes on waiting for others: {others}"));
+            text.push_str(&format!("; other finalizers remain: {others}"));
         }
         text
     }
@@ -307,8 +306,8 @@ mod tests {
         let stuck = select(&objects, Kind::Cluster, false);
         assert_eq!(
             stuck[0].describe("2026-01-01T02:00:00Z".parse().unwrap()),
-            "Cluster shop/a, being deleted for 2h: take headwater.dev/cluster off; its volume \
-             claims stay; it goes on waiting for others: other.dev/x"
+            "Cluster shop/a, being deleted for 2h: remove headwater.dev/cluster; its volume \
+             claims stay; other finalizers remain: other.dev/x"
         );
     }
 }

@@ -1,23 +1,14 @@
-//! Asks Kubernetes, and the brokers themselves.
+//! Reads the objects of Clusters from Kubernetes.
 
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
-
-use futures::future::join_all;
-use headwater_client::Client;
 use headwater_crds::{Cluster, Topic};
 use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 
-use super::view::ClusterView;
-use crate::commands::cluster::HealthView;
-use crate::failure::{Failure, Outcome};
-use crate::kubernetes::brokers::{BROKER_LABELS, Brokers};
-use crate::kubernetes::forward::{Forward, News};
+use crate::failure::Failure;
+use crate::kubernetes::brokers::BROKER_LABELS;
 use crate::kubernetes::lease::{Operator, operators};
 use crate::kubernetes::{Kubernetes, Refusal};
-use crate::session::Session;
 
 /// What Kubernetes says.
 #[derive(Debug, Default)]
@@ -91,57 +82,4 @@ pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> F
         }
     }
     findings
-}
-
-/// Asks a ready broker of each cluster what it finds wrong.
-pub(super) async fn health(
-    kubernetes: &Kubernetes,
-    session: &Session,
-    clusters: &mut [ClusterView],
-) {
-    let questions = clusters.iter_mut().map(async |cluster| {
-        let brokers = Brokers {
-            kubernetes: kubernetes.clone(),
-            namespace: cluster.namespace.clone(),
-            cluster: cluster.name.clone(),
-        };
-        match ask(brokers, session).await {
-            Ok(health) => cluster.health = Some(health),
-            Err(failure) => {
-                let why = failure.why.map(|why| format!(": {why}"));
-                let text = failure.what + &why.unwrap_or_default();
-                cluster.health_unknown = Some(text.replace('\n', "; "));
-            }
-        }
-    });
-    join_all(questions).await;
-}
-
-async fn ask(brokers: Brokers, session: &Session) -> Outcome<HealthView> {
-    let trouble = Arc::new(Mutex::new(None));
-    let heard = Arc::clone(&trouble);
-    let tell = move |news: News| {
-        if let Some(text) = news.trouble() {
-            *heard.lock().unwrap_or_else(PoisonError::into_inner) = Some(text);
-        }
-    };
-    // A look does not wait.
-    let pod = brokers.first_ready(Duration::ZERO, |_| ()).await?;
-    let tunnel = Forward::to_clients(brokers, pod, tell).await?;
-    let config = session.client_config(&tunnel.address().to_string());
-    let doing = "ask a broker";
-    let answer = async {
-        let client = Client::connect(config).await?;
-        client.admin().health().await
-    };
-    let health = answer.await.map_err(|error| {
-        let failure = Failure::from_client(doing, &error);
-        // What the tunnel says is nearer to the cause.
-        let trouble = trouble.lock().unwrap_or_else(PoisonError::into_inner);
-        match trouble.clone() {
-            Some(trouble) => failure.why(trouble),
-            None => failure,
-        }
-    })?;
-    Ok(HealthView::from(health))
 }

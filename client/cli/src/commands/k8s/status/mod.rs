@@ -1,9 +1,9 @@
 //! `headwater k8s status`: one screen for whoever is on call.
 //!
-//! `gather` asks Kubernetes and the brokers, `view` makes of the answers what is to be known of
-//! each Cluster, `text` shows it.
+//! `gather` asks Kubernetes, `view` sorts the answers by Cluster, `health` asks the brokers, and `text` prints it.
 
 mod gather;
+mod health;
 mod pods;
 mod text;
 mod view;
@@ -12,10 +12,13 @@ mod warnings;
 #[cfg(test)]
 mod tests;
 
+use futures::future::join_all;
+use headwater_crds::Cluster;
 use jiff::Timestamp;
 use kube::ResourceExt as _;
 
-use self::gather::{gather, health};
+use self::gather::gather;
+use self::health::add_health;
 use self::view::StatusView;
 use super::AllArgs;
 use crate::failure::{Exit, Failure, Outcome};
@@ -23,12 +26,12 @@ use crate::kubernetes::{Kubernetes, no_cluster};
 use crate::output::{Format, OutputArgs, print};
 use crate::session::Session;
 
-/// One screen: Clusters, brokers, storage, topics, warnings; exit code 1 if anything is amiss
+/// Show Clusters with their brokers, volumes, Topics and warnings
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Topics of all namespaces that name a Cluster are looked at. A ready broker is asked for its own
-findings through a tunnel. What you have no right to read is left out, and said. Exit code 1 if a
-Cluster or a Topic is not Ready, or a broker finds something critical.")]
+Includes the Cluster's Topics in all namespaces and the health findings of every ready broker.
+Parts that cannot be read are noted. The exit code is 1 if a Cluster or Topic is not Ready, or if
+a broker reports a critical finding.")]
 pub(super) struct Args {
     /// Only this Cluster
     cluster: Option<String>,
@@ -50,25 +53,36 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
             (Some(namespace), _) => no_cluster(&namespace, name, &known),
             (None, Some(name)) => {
                 let failure = Failure::new(format!("there is no Cluster {name} in any namespace"));
-                let failure = failure.fix("`headwater k8s status -A -o name` shows all there are");
+                let failure = failure.fix("`headwater k8s status -A -o name` lists all Clusters");
                 failure.exit(Exit::NotFound)
             }
             (None, None) => Failure::new("there is no Cluster in any namespace")
                 .exit(Exit::NotFound)
-                .fix("declare one: `kubectl explain clusters.headwater.dev.spec` says how"),
+                .fix("create one; `kubectl explain clusters.headwater.dev.spec` lists the fields"),
         });
     }
-    let findings = gather(kubernetes, clusters).await;
-    let mut status = StatusView::new(&findings, Timestamp::now());
-    health(kubernetes, session, &mut status.clusters).await;
+    let mut status = look(kubernetes, session, clusters).await;
     if let Format::Table = args.output.output {
         status.paint = session.talk.out;
     }
     print(args.output.output, &status)?;
     match status.amiss() {
         amiss if amiss.is_empty() => Ok(()),
-        amiss => Err(Failure::new("not everything is well")
+        amiss => Err(Failure::new("a Cluster or Topic has problems")
             .why(amiss.join("\n"))
             .fix("see the reasons above")),
     }
+}
+
+/// The status of these Clusters, from Kubernetes and from their brokers.
+pub(super) async fn look(
+    kubernetes: &Kubernetes,
+    session: &Session,
+    clusters: Vec<Cluster>,
+) -> StatusView {
+    let findings = gather(kubernetes, clusters).await;
+    let mut status = StatusView::new(&findings, Timestamp::now());
+    let clusters = status.clusters.iter_mut();
+    join_all(clusters.map(|cluster| add_health(kubernetes, session, cluster))).await;
+    status
 }

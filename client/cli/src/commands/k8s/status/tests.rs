@@ -112,10 +112,39 @@ fn a_cluster_that_is_well_fits_on_a_screen() {
   TOPIC         PARTITIONS   IN SYNC   STATE   REASON
   shop/orders            6         6   Ready
 
-  a broker's own findings: not asked
+  health: unknown
 
 ✓ operator op-1 in namespace headwater, which renewed its Lease 2s ago"
     );
+}
+
+#[test]
+fn every_broker_has_a_row_even_without_a_pod() {
+    let mut findings = healthy();
+    let cluster = &mut findings.clusters[0];
+    cluster.spec.replicas = 3;
+    cluster
+        .status
+        .as_mut()
+        .expect("it has a status")
+        .brokers
+        .extend([
+            parse(json!({"pod": "demo-1", "brokerId": 4})),
+            parse(json!({"pod": "demo-2", "brokerId": 3})),
+        ]);
+    let mut third = findings.pods[0].clone();
+    third.metadata.name = Some("demo-2".into());
+    findings.pods.insert(0, third);
+    let status = view(&findings);
+    let brokers = status.clusters[0].brokers.iter();
+    let rows: Vec<_> = brokers
+        .map(|broker| (broker.state.as_str(), broker.broker_id))
+        .collect();
+    assert_eq!(
+        rows,
+        [("ready", Some(1)), ("missing", Some(4)), ("ready", Some(3))]
+    );
+    assert!(status.table().contains("2 of 3 ready"));
 }
 
 #[test]
@@ -150,7 +179,7 @@ fn trouble_is_said_with_its_reason_and_in_the_exit_code() {
         "2 Topics: 1 not Ready",
         "shop/clicks            6         4   Reconciling   PartitionsNotInSync",
         "shop/clicks: 2 partitions lack replicas",
-        "✗ no operator is at work",
+        "✗ no operator is running",
     ] {
         assert!(text.contains(part), "{part:?} is not in\n{text}");
     }

@@ -47,7 +47,7 @@ fn operator_notes(operators: &[Operator], paint: Paint) -> Vec<String> {
             .collect();
     }
     let mut text = format!(
-        "{} no operator is at work: nothing above will change",
+        "{} no operator is running: changes are not applied",
         paint.red("✗")
     );
     if let Some(last) = operators
@@ -83,8 +83,8 @@ impl ClusterView {
         );
         if self.standing.deleting {
             text.push_str(
-                "\n  it is being deleted; if no operator is left to do that, `headwater k8s \
-                 unstick` lets it go",
+                "\n  it is being deleted; if the operator is gone, `headwater k8s \
+                 unstick` removes the finalizer",
             );
         }
         if self.paused {
@@ -115,10 +115,10 @@ impl ClusterView {
     fn health_text(&self) -> String {
         let text = match (&self.health, &self.health_unknown) {
             (Some(health), _) => health.table(),
-            (None, Some(why)) => format!("not asked: {}", one_line(why)),
-            (None, None) => "not asked".to_owned(),
+            (None, Some(why)) => format!("unknown: {}", one_line(why)),
+            (None, None) => "unknown".to_owned(),
         };
-        format!("a broker's own findings: {text}")
+        format!("health: {text}")
     }
 }
 
@@ -183,7 +183,7 @@ fn topics(topics: &[TopicView], paint: Paint) -> String {
     let ready = topics.iter().filter(|topic| topic.standing.ready).count();
     let total = show_many(topics.len(), "Topic");
     let mut text = match (topics.len(), topics.len() - ready) {
-        (0, _) => return "no Topic names this Cluster".to_owned(),
+        (0, _) => return "this Cluster has no Topics".to_owned(),
         (_, 0) => format!("{total}: all Ready"),
         (_, troubled) => format!("{total}: {}", paint.red(format!("{troubled} not Ready"))),
     };
@@ -223,7 +223,7 @@ fn topics(topics: &[TopicView], paint: Paint) -> String {
     let hidden = (topics.len() - ready).saturating_sub(shown.len());
     if !all && hidden > 0 {
         text.push_str(&format!(
-            "\nand {hidden} more that are not Ready; -o json has all"
+            "\nand {hidden} more that are not Ready; -o json lists all"
         ));
     }
     text
@@ -251,7 +251,7 @@ fn warnings(warnings: &[WarningView], paint: Paint) -> String {
     match warnings.len().saturating_sub(WARNINGS_SHOWN_MAX) {
         0 => text,
         more => format!(
-            "{text}\nand {}; -o json has all",
+            "{text}\nand {}; -o json lists all",
             show_many(more, "older one")
         ),
     }

@@ -17,7 +17,7 @@ use crate::units::show_many;
 
 /// The whole answer.
 #[derive(Debug, Serialize)]
-pub(super) struct StatusView {
+pub(crate) struct StatusView {
     pub(super) clusters: Vec<ClusterView>,
     /// `None` if Leases may not be read.
     pub(super) operators: Option<Vec<Operator>>,
@@ -47,9 +47,9 @@ pub(super) struct ClusterView {
     pub(super) claims: Vec<ClaimView>,
     pub(super) topics: Vec<TopicView>,
     pub(super) warnings: Vec<WarningView>,
-    /// What a broker says itself.
+    /// The findings of all brokers that answered.
     pub(super) health: Option<HealthView>,
-    /// Why none was asked.
+    /// Why there are no answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) health_unknown: Option<String>,
 }
@@ -88,7 +88,7 @@ impl Standing {
                 ready: false,
                 state: "Unknown",
                 reason: "NoStatus".to_owned(),
-                message: "the operator has written no status; does it run?".to_owned(),
+                message: "the operator has written no status; check that it is running".to_owned(),
                 deleting,
             };
         };
@@ -98,7 +98,7 @@ impl Standing {
                 state: "Unknown",
                 reason: "StatusOutdated".to_owned(),
                 message: format!(
-                    "the operator has not seen the newest change; does it run? Before it said \
+                    "the operator has not seen the latest change; check that it is running. The last status was \
                      {}: {}",
                     ready.reason, ready.message
                 ),
@@ -159,7 +159,7 @@ impl StatusView {
                 .as_ref()
                 .is_some_and(|health| !health.healthy)
             {
-                amiss.push(format!("a broker of {name} finds something critical"));
+                amiss.push(format!("a broker of {name} reports a critical finding"));
             }
         }
         amiss

@@ -1,0 +1,115 @@
+//! The parts of a support bundle, and the archive that holds them.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use jiff::Timestamp;
+use serde_json::Value;
+
+use super::redact::Redactor;
+use crate::failure::{Failure, Outcome};
+use crate::kubernetes::in_one_line;
+
+/// The parts collected so far, by their path in the archive.
+#[derive(Default)]
+pub(super) struct Bundle {
+    documents: Vec<(String, Value)>,
+    texts: Vec<(String, String)>,
+    unread: Vec<String>,
+}
+
+impl Bundle {
+    /// Returns what was read, or notes why `what` is missing.
+    pub(super) fn read<T>(&mut self, what: &str, read: Result<T, impl Into<Failure>>) -> Option<T> {
+        let note = |failure| {
+            self.unread
+                .push(format!("{what}: {}", in_one_line(&failure)))
+        };
+        read.map_err(Into::into).map_err(note).ok()
+    }
+
+    pub(super) fn add_yaml(&mut self, path: &str, document: Outcome<Value>) {
+        if let Some(document) = self.read(path, document) {
+            self.documents.push((path.to_owned(), document));
+        }
+    }
+
+    pub(super) fn add_text(&mut self, path: &str, text: Outcome<String>) {
+        if let Some(text) = self.read(path, text) {
+            self.texts.push((path.to_owned(), text));
+        }
+    }
+
+    pub(super) fn unread_count(&self) -> usize {
+        self.unread.len()
+    }
+
+    /// Creates the archive, readable only by its owner. It never replaces a file.
+    pub(super) fn write(
+        self,
+        path: &Path,
+        folder: &str,
+        heading: String,
+        now: Timestamp,
+    ) -> Outcome {
+        let failed = |error: io::Error| {
+            Failure::new(format!("cannot create {}", path.display()))
+                .why(error.to_string())
+                .fix("choose another path with --file")
+        };
+        let files = self.redacted(heading);
+        let file = File::options()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(path)
+            .map_err(failed)?;
+        archive(file, folder, &files, now).map_err(|error| {
+            // The write error is the one to report.
+            let _ = fs::remove_file(path);
+            failed(error)
+        })
+    }
+
+    fn redacted(mut self, mut summary: String) -> Vec<(String, String)> {
+        if !self.unread.is_empty() {
+            summary += &format!("\nCould not be read:\n{}\n", self.unread.join("\n"));
+        }
+        self.texts.push(("summary.txt".to_owned(), summary));
+        let mut redactor = Redactor::new();
+        // A message in one part may quote a credential from another, so all fields come first.
+        for (_, document) in &mut self.documents {
+            redactor.fields(document);
+        }
+        let documents = self.documents.into_iter().map(|(path, mut document)| {
+            redactor.strings(&mut document);
+            (
+                path,
+                serde_yaml::to_string(&document).expect("JSON can be written as YAML"),
+            )
+        });
+        let texts = self
+            .texts
+            .into_iter()
+            .map(|(path, text)| (path, redactor.text(&text)));
+        documents.chain(texts).collect()
+    }
+}
+
+fn archive(file: File, folder: &str, files: &[(String, String)], now: Timestamp) -> io::Result<()> {
+    let mut archive = tar::Builder::new(GzEncoder::new(file, Compression::default()));
+    for (path, text) in files {
+        let mut header = tar::Header::new_gnu();
+        header.set_size(text.len() as u64);
+        header.set_mode(0o600);
+        header.set_uid(0);
+        header.set_gid(0);
+        header.set_mtime(now.as_second().unsigned_abs());
+        archive.append_data(&mut header, format!("{folder}/{path}"), text.as_bytes())?;
+    }
+    archive.into_inner()?.finish()?.sync_all()
+}

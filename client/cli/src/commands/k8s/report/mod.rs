@@ -1,0 +1,83 @@
+//! `headwater k8s report`: a support bundle without secrets.
+//!
+//! `resources` and `pods` collect the parts. `bundle` holds them, and writes each through `redact`.
+
+mod bundle;
+mod pods;
+mod redact;
+mod resources;
+
+use std::path::PathBuf;
+
+use jiff::Timestamp;
+use kube::ResourceExt as _;
+use serde_json::json;
+
+use self::bundle::Bundle;
+use super::status;
+use crate::failure::Outcome;
+use crate::kubernetes::Kubernetes;
+use crate::output::line;
+use crate::session::Session;
+use crate::units::show_many;
+
+/// Write a support bundle without secrets
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The bundle is a .tar.gz with the resources, events, logs and metrics of a Cluster and the operator.
+No Secret and no record is read. Credentials in URLs, annotations, environment variables and
+settings are redacted. Parts that cannot be read are listed in summary.txt.")]
+pub(super) struct Args {
+    /// The Cluster [default: the only one in the namespace]
+    cluster: Option<String>,
+    /// The file to create [default: headwater-report-CLUSTER-TIME.tar.gz]
+    #[arg(long)]
+    file: Option<PathBuf>,
+    /// Lines from the end of each log, up to 2 MiB; 0 leaves logs out
+    #[arg(long, value_name = "N", default_value_t = 2000)]
+    log_lines: u32,
+}
+
+/// Writes the bundle and prints its path.
+pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) -> Outcome {
+    let namespace = kubernetes.namespace(session.namespace_flag());
+    let cluster = kubernetes
+        .cluster(&namespace, args.cluster.as_deref())
+        .await?;
+    let (name, now) = (cluster.name_any(), Timestamp::now());
+    session
+        .talk
+        .note(format!("collecting Cluster {namespace}/{name}"));
+
+    let mut bundle = Bundle::default();
+    let version = bundle.read("Kubernetes version", kubernetes.version().await);
+    let found = resources::collect(kubernetes, &cluster, &mut bundle).await;
+    let all = [found.brokers.as_slice(), &found.operators].concat();
+    pods::collect(kubernetes, session, &all, args.log_lines, &mut bundle).await;
+    let metadata = pods::metadata(kubernetes, session, &found.brokers).await;
+    bundle.add_yaml("metadata.yaml", metadata);
+    let status = status::look(kubernetes, session, vec![cluster]).await;
+    bundle.add_yaml("status.yaml", Ok(json!(status)));
+
+    let heading = format!(
+        "Cluster     {namespace}/{name}\nTime        {now:.0}\nheadwater   {}\nKubernetes  {}\n",
+        env!("CARGO_PKG_VERSION"),
+        version.as_deref().unwrap_or("unknown"),
+    );
+    let folder = format!("headwater-report-{name}-{}", now.strftime("%Y%m%dT%H%M%SZ"));
+    let path = args
+        .file
+        .unwrap_or_else(|| format!("{folder}.tar.gz").into());
+    let unread = bundle.unread_count();
+    bundle.write(&path, &folder, heading, now)?;
+    if unread > 0 {
+        let parts = show_many(unread, "part");
+        session.talk.note(format!(
+            "{parts} could not be read; see summary.txt in the bundle"
+        ));
+    }
+    session
+        .talk
+        .note("credentials are redacted by pattern; read the bundle before you share it");
+    line(&path.display().to_string())
+}

@@ -1,0 +1,265 @@
+//! Removes credentials from objects and text. In doubt it removes too much.
+
+use std::collections::BTreeSet;
+
+use regex::bytes::{Captures, Regex};
+use serde_json::{Map, Value};
+
+const REDACTED: &str = "REDACTED";
+
+/// The name of a credential, from its telling word to its end.
+const CREDENTIAL: &str = r"(?:secret|passw|passphrase|pwd|token|credential|authorization|signature|cookie|(?:access|account|api|private|shared|encryption)[_.-]?key)[\w.-]*";
+/// Endings of names that only say where a credential is kept.
+const REFERENCES: [&str; 4] = ["name", "file", "dir", "path"];
+/// Query parameters of `tier.url`.
+const PUBLIC_PARAMETERS: [&str; 3] = ["region", "endpoint", "account"];
+/// Prefixes of annotations whose values stay. Any other may hold a credential, or a copy of the whole object.
+const PUBLIC_ANNOTATIONS: [&str; 3] = [
+    "headwater.dev/",
+    "pv.kubernetes.io/",
+    "volume.kubernetes.io/",
+];
+/// A shorter credential is not searched for in other text, where it would match ordinary words.
+const KNOWN_BYTES_MIN: usize = 6;
+
+/// Whether a container's command is one of Headwater's programs.
+pub(super) fn is_our_program(path: &str) -> bool {
+    path.starts_with("/usr/bin/headwater")
+}
+
+/// The patterns, and the credentials found so far.
+pub(super) struct Redactor {
+    credential: Regex,
+    /// Credentials that their form gives away.
+    token: Regex,
+    userinfo: Regex,
+    parameter: Regex,
+    /// The name of a credential and its separator: `name=`, `"name": ` or `--name `.
+    assignment: Regex,
+    /// A quoted string, or else the rest of the line.
+    value: Regex,
+    known: BTreeSet<String>,
+}
+
+impl Redactor {
+    pub(super) fn new() -> Redactor {
+        let regex =
+            |pattern: &str| Regex::new(&format!("(?i-u){pattern}")).expect("the pattern is valid");
+        Redactor {
+            credential: regex(CREDENTIAL),
+            token: regex(concat!(
+                r"-----BEGIN [A-Z ]*PRIVATE KEY(?s:.*?)(?:-----END [A-Z ]*-----|\z)",
+                r"|\bbearer +[\w.~+/=-]{8,}",
+                r"|(?-i:\beyJ[\w-]+\.[\w-]+\.[\w-]*|\bA[KS]IA[A-Z0-9]{16}\b)",
+            )),
+            userinfo: regex(r#"(://|%3A%2F%2F)[^\s"]*(@|%40)"#),
+            parameter: regex(r#"(?:[?&]|%3F|%26|\\u0026)([\w.-]+)(?:=|%3D)"#),
+            assignment: regex(&format!(
+                r#"({CREDENTIAL})[\\"']* *[:=] *|--[\w-]*?({CREDENTIAL}) +"#
+            )),
+            value: regex(r#"\A(?:"(?:[^"\\\n]|\\.)*"|.*)"#),
+            known: BTreeSet::new(),
+        }
+    }
+
+    /// Redacts fields by their name and place, and remembers the credentials among them.
+    pub(super) fn fields(&mut self, value: &mut Value) {
+        match value {
+            Value::Array(items) => items.iter_mut().for_each(|item| self.fields(item)),
+            Value::Object(object) => self.object(object),
+            _ => {}
+        }
+    }
+
+    fn object(&mut self, object: &mut Map<String, Value>) {
+        object.remove("managedFields");
+        let name = object
+            .get("name")
+            .and_then(Value::as_str)
+            .map(str::to_owned);
+        let program = object
+            .get("command")
+            .and_then(|command| command[0].as_str());
+        let is_ours = program.is_some_and(is_our_program);
+        for (key, value) in object {
+            match (key.as_str(), &name) {
+                // An environment variable, or a header of a probe.
+                ("value", Some(name)) => self.setting(name, value, name.starts_with("HEADWATER_")),
+                ("command" | "args", _) if !is_ours => *value = REDACTED.into(),
+                // One string keeps each flag next to its value for the text patterns.
+                ("args", _) => {
+                    let words = value
+                        .as_array()
+                        .into_iter()
+                        .flatten()
+                        .filter_map(Value::as_str);
+                    *value = words.collect::<Vec<_>>().join(" ").into();
+                }
+                ("binaryData", _) => *value = REDACTED.into(),
+                (key, _) if key.to_ascii_lowercase().ends_with("annotations") => {
+                    for (key, value) in value.as_object_mut().into_iter().flatten() {
+                        let is_public = PUBLIC_ANNOTATIONS
+                            .iter()
+                            .any(|prefix| key.starts_with(prefix));
+                        self.setting(key, value, is_public);
+                    }
+                }
+                // A file in a ConfigMap.
+                (key, _) if key.ends_with(".yaml") => {
+                    let parsed = value
+                        .as_str()
+                        .and_then(|text| serde_yaml::from_str(text).ok());
+                    *value = parsed.unwrap_or_else(|| REDACTED.into());
+                    self.fields(value);
+                }
+                (key, _) if value.is_string() || value.is_number() => {
+                    self.setting(key, value, true)
+                }
+                _ => self.fields(value),
+            }
+        }
+    }
+
+    fn setting(&mut self, name: &str, value: &mut Value, is_public: bool) {
+        let is_credential =
+            self.credential.is_match(name.as_bytes()) && !is_reference(name.as_bytes());
+        if is_credential {
+            let long = value
+                .as_str()
+                .map(str::trim)
+                .filter(|text| text.len() >= KNOWN_BYTES_MIN);
+            self.known.extend(long.map(str::to_owned));
+        }
+        if is_credential || !is_public {
+            *value = REDACTED.into();
+        }
+    }
+
+    /// Applies [`text`](Redactor::text) to every string.
+    pub(super) fn strings(&self, value: &mut Value) {
+        match value {
+            Value::String(text) => *text = self.text(text),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.strings(item)),
+            Value::Object(object) => object.values_mut().for_each(|field| self.strings(field)),
+            _ => {}
+        }
+    }
+
+    /// Redacts remembered credentials, and whatever looks like a credential.
+    pub(super) fn text(&self, text: &str) -> String {
+        let text = self.token.replace_all(text.as_bytes(), REDACTED.as_bytes());
+        let text = self.userinfo.replace_all(&text, |found: &Captures<'_>| {
+            [&found[1], REDACTED.as_bytes(), &found[2]].concat()
+        });
+        let text = redact_after(&self.parameter, &text, |name, rest| {
+            let is_public = PUBLIC_PARAMETERS
+                .iter()
+                .any(|public| public.as_bytes() == name);
+            let value = rest.iter().take_while(|byte| !b"&\"\\ \n".contains(byte));
+            (!is_public).then(|| value.count())
+        });
+        let text = redact_after(&self.assignment, &text, |name, rest| {
+            let value = self.value.find(rest).filter(|_| !is_reference(name));
+            value.map(|value| value.len())
+        });
+        let text = String::from_utf8_lossy(&text).into_owned();
+        // In reverse order, a credential comes before those that are a prefix of it.
+        self.known
+            .iter()
+            .rev()
+            .fold(text, |text, known| text.replace(known, REDACTED))
+    }
+}
+
+/// Redacts the value after each match. `length` gets the captured name and the remaining text. `None` keeps the value.
+fn redact_after(
+    names: &Regex,
+    mut rest: &[u8],
+    length: impl Fn(&[u8], &[u8]) -> Option<usize>,
+) -> Vec<u8> {
+    let mut redacted = Vec::new();
+    while let Some(found) = names.captures(rest) {
+        let (_, [name]) = found.extract();
+        let (before, after) = rest.split_at(found.get_match().end());
+        redacted.extend(before);
+        rest = after;
+        if let Some(length) = length(name, after) {
+            let quote = if after.starts_with(b"\"") { "\"" } else { "" };
+            redacted.extend(format!("{quote}{REDACTED}{quote}").bytes());
+            rest = &after[length..];
+        }
+    }
+    redacted.extend(rest);
+    redacted
+}
+
+fn is_reference(name: &[u8]) -> bool {
+    let name = name.to_ascii_lowercase();
+    REFERENCES
+        .iter()
+        .any(|ending| name.ends_with(ending.as_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_in_text_are_redacted() {
+        let redactor = Redactor::new();
+        for (text, expected) in [
+            (
+                "at https://me:a/b@c@host/x now",
+                "at https://REDACTED@host/x now",
+            ),
+            (
+                "http%3A%2F%2Fme%3Apw%40host",
+                "http%3A%2F%2FREDACTED%40host",
+            ),
+            (
+                "s3://b?region=eu&sig=a?b c",
+                "s3://b?region=eu&sig=REDACTED c",
+            ),
+            (
+                "s3://b?endpoint=http://h?sig=a",
+                "s3://b?endpoint=http://h?sig=REDACTED",
+            ),
+            (
+                r#"{"apiKey":"a\"b","n":1}"#,
+                r#"{"apiKey":"REDACTED","n":1}"#,
+            ),
+            (r#"{\"token\":\"a\"}"#, r#"{\"token\":REDACTED"#),
+            ("Password: two wörds\nnext", "Password: REDACTED\nnext"),
+            (
+                "secret_file=/a AccountKey=b",
+                "secret_file=/a AccountKey=REDACTED",
+            ),
+            ("run --db-password abc", "run --db-password REDACTED"),
+            ("Authorization: Basic YTpi", "Authorization: REDACTED"),
+            (
+                "sent Bearer abcdefgh and eyJa.b.c",
+                "sent REDACTED and REDACTED",
+            ),
+            ("id AKIAIOSFODNN7EXAMPLE", "id REDACTED"),
+            (
+                "a\n-----BEGIN PRIVATE KEY-----\nb\n-----END PRIVATE KEY-----\nc",
+                "a\nREDACTED\nc",
+            ),
+        ] {
+            assert_eq!(redactor.text(text), expected);
+        }
+    }
+
+    #[test]
+    fn text_without_credentials_stays() {
+        let redactor = Redactor::new();
+        for text in [
+            "s3://logs/prod?region=eu&endpoint=https://minio.example.com:9000",
+            "internal.secret_file: /etc/headwater/internal/secret",
+            "Secret tier-key is missing: créez-le",
+            "headwater_errors_total{reason=\"DENIED\"} 1",
+        ] {
+            assert_eq!(redactor.text(text), text);
+        }
+    }
+}

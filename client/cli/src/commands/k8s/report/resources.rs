@@ -1,0 +1,167 @@
+//! The Kubernetes objects of a support bundle. Secrets are never requested.
+
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+
+use headwater_crds::{Cluster, Topic};
+use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use k8s_openapi::api::core::v1::{
+    ConfigMap, Event, PersistentVolumeClaim, Pod, Service, ServiceAccount,
+};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use kube::api::ListParams;
+use kube::core::NamespaceResourceScope;
+use kube::{Resource, ResourceExt as _};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+
+use super::bundle::Bundle;
+use crate::kubernetes::Kubernetes;
+use crate::kubernetes::brokers::{BROKER_LABELS, INSTANCE_LABEL};
+
+/// Labels that the chart gives the operator, whatever the release is called.
+const OPERATOR_LABELS: &str =
+    "app.kubernetes.io/part-of=headwater,app.kubernetes.io/component=operator";
+
+trait Object:
+    Resource<DynamicType = (), Scope = NamespaceResourceScope>
+    + Clone
+    + Debug
+    + DeserializeOwned
+    + Serialize
+{
+}
+impl<K> Object for K where
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
+        + Clone
+        + Debug
+        + DeserializeOwned
+        + Serialize
+{
+}
+
+/// The pods among the collected objects.
+pub(super) struct Pods {
+    pub(super) brokers: Vec<Pod>,
+    pub(super) operators: Vec<Pod>,
+}
+
+/// Adds the Cluster, its Topics, the objects created for it, the operator, and the events of them all.
+pub(super) async fn collect(
+    kubernetes: &Kubernetes,
+    cluster: &Cluster,
+    bundle: &mut Bundle,
+) -> Pods {
+    let (namespace, name) = (cluster.namespace().unwrap_or_default(), cluster.name_any());
+    let mut collector = Collector {
+        kubernetes,
+        bundle,
+        namespace: &namespace,
+        added: BTreeSet::new(),
+    };
+    collector.add("cluster", std::slice::from_ref(cluster));
+    let mut topics: Vec<Topic> = collector.list_everywhere(&ListParams::default()).await;
+    topics.retain(|topic| topic.cluster() == (namespace.as_str(), name.as_str()));
+    collector.add("topics", &topics);
+
+    let own = ListParams::default().labels(&format!("{BROKER_LABELS},{INSTANCE_LABEL}={name}"));
+    let brokers = collector.add_kind::<Pod>(&own).await;
+    collector.add_kind::<StatefulSet>(&own).await;
+    collector.add_kind::<PersistentVolumeClaim>(&own).await;
+    collector.add_kind::<ConfigMap>(&own).await;
+    collector.add_kind::<Service>(&own).await;
+    collector.add_kind::<ServiceAccount>(&own).await;
+    collector.add_kind::<NetworkPolicy>(&own).await;
+    collector.add_kind::<PodDisruptionBudget>(&own).await;
+
+    let operator = ListParams::default().labels(OPERATOR_LABELS);
+    let deployments: Vec<Deployment> = collector.list_everywhere(&operator).await;
+    collector.add("operator-deployments", &deployments);
+    let operators: Vec<Pod> = collector.list_everywhere(&operator).await;
+    collector.add("operator-pods", &operators);
+
+    collector.add_events().await;
+    Pods { brokers, operators }
+}
+
+struct Collector<'a> {
+    kubernetes: &'a Kubernetes,
+    bundle: &'a mut Bundle,
+    /// The Cluster's namespace.
+    namespace: &'a str,
+    /// Namespace, kind and name of each object in the bundle.
+    added: BTreeSet<[String; 3]>,
+}
+
+impl Collector<'_> {
+    fn add<K: Object>(&mut self, file: &str, objects: &[K]) {
+        let key = |object: &K| {
+            [
+                object.namespace().unwrap_or_default(),
+                K::kind(&()).into_owned(),
+                object.name_any(),
+            ]
+        };
+        self.added.extend(objects.iter().map(key));
+        if !objects.is_empty() {
+            self.bundle
+                .add_yaml(&format!("resources/{file}.yaml"), Ok(json!(objects)));
+        }
+    }
+
+    async fn add_kind<K: Object>(&mut self, params: &ListParams) -> Vec<K> {
+        let objects = self
+            .list(Some(self.namespace), params)
+            .await
+            .unwrap_or_default();
+        self.add(&K::plural(&()), &objects);
+        objects
+    }
+
+    async fn add_events(&mut self) {
+        let namespaces: BTreeSet<_> = self
+            .added
+            .iter()
+            .map(|[namespace, ..]| namespace.clone())
+            .collect();
+        let mut events: Vec<Event> = Vec::new();
+        for namespace in &namespaces {
+            let listed = self.list(Some(namespace), &ListParams::default()).await;
+            events.extend(listed.unwrap_or_default());
+        }
+        events.retain(|event| {
+            let object = event.involved_object.clone();
+            let key = [event.namespace(), object.kind, object.name];
+            self.added.contains(&key.map(Option::unwrap_or_default))
+        });
+        self.add("events", &events);
+    }
+
+    /// Lists all namespaces. If that fails, it lists the Cluster's.
+    async fn list_everywhere<K: Object>(&mut self, params: &ListParams) -> Vec<K> {
+        match self.list(None, params).await {
+            Some(objects) => objects,
+            None => self
+                .list(Some(self.namespace), params)
+                .await
+                .unwrap_or_default(),
+        }
+    }
+
+    async fn list<K: Object>(
+        &mut self,
+        namespace: Option<&str>,
+        params: &ListParams,
+    ) -> Option<Vec<K>> {
+        let listed = self
+            .kubernetes
+            .list(&K::plural(&()), namespace, params)
+            .await;
+        let place = namespace.map_or("all namespaces".to_owned(), |name| {
+            format!("namespace {name}")
+        });
+        self.bundle.read(&place, listed)
+    }
+}

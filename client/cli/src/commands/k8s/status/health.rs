@@ -1,0 +1,105 @@
+//! The findings of all ready brokers. Only a broker itself knows of its full disk or damaged log.
+
+use futures::{StreamExt as _, stream};
+use headwater_client::types::{Finding, GetHealthResponse};
+
+use super::view::ClusterView;
+use crate::kubernetes::ask::{PODS_AT_ONCE, ask_broker};
+use crate::kubernetes::{Kubernetes, in_one_line};
+use crate::session::Session;
+
+/// Asks each ready broker. A broker that does not answer gets a remark.
+pub(super) async fn add_health(
+    kubernetes: &Kubernetes,
+    session: &Session,
+    cluster: &mut ClusterView,
+) {
+    let namespace = &cluster.namespace;
+    let ready = cluster.brokers.iter_mut().filter(|broker| broker.ready);
+    let requests = ready.map(|broker| async move {
+        let health = ask_broker(kubernetes, session, namespace, &broker.pod, async |admin| {
+            admin.health().await
+        });
+        match health.await {
+            Ok(health) => Some((broker.pod.clone(), health)),
+            Err(failure) => {
+                broker.remarks.push(in_one_line(&failure));
+                None
+            }
+        }
+    });
+    let answers: Vec<_> = stream::iter(requests)
+        .buffered(PODS_AT_ONCE)
+        .collect()
+        .await;
+    if answers.is_empty() {
+        cluster.health_unknown = Some("no broker is ready".to_owned());
+    } else if answers.iter().all(Option::is_none) {
+        cluster.health_unknown = Some("no broker answered".to_owned());
+    } else {
+        let answers = answers.into_iter().flatten().collect();
+        cluster.health = Some(merge(answers, cluster.brokers.len()).into());
+    }
+}
+
+/// Lists each finding once, the worst first. A finding names its pods, unless all `brokers` report it.
+fn merge(answers: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHealthResponse {
+    let healthy = answers.iter().all(|(_, health)| health.healthy);
+    let mut found: Vec<(Finding, Vec<String>)> = Vec::new();
+    for (pod, health) in answers {
+        for finding in health.findings {
+            match found.iter_mut().find(|(known, _)| *known == finding) {
+                Some((_, pods)) => pods.push(pod.clone()),
+                None => found.push((finding, vec![pod.clone()])),
+            }
+        }
+    }
+    found.sort_by_key(|(finding, _)| std::cmp::Reverse(finding.severity()));
+    let findings = found.into_iter().map(|(mut finding, pods)| {
+        if pods.len() < brokers {
+            finding.message += &format!(" (reported by {})", pods.join(", "));
+        }
+        finding
+    });
+    GetHealthResponse {
+        healthy,
+        findings: findings.collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_client::types::Severity;
+
+    use super::*;
+
+    #[test]
+    fn a_full_disk_of_one_broker_comes_first_and_names_its_pod() {
+        let finding = |severity: Severity, message: &str| Finding {
+            severity: severity.into(),
+            message: message.to_owned(),
+            ..Finding::default()
+        };
+        let answer = |pod: &str, healthy, findings| {
+            (pod.to_owned(), GetHealthResponse { healthy, findings })
+        };
+        let behind = finding(Severity::Warning, "behind");
+        let answers = vec![
+            answer("demo-0", true, vec![behind.clone()]),
+            answer(
+                "demo-1",
+                false,
+                vec![finding(Severity::Critical, "full"), behind.clone()],
+            ),
+        ];
+        let merged = merge(answers, 2);
+        assert!(!merged.healthy);
+        assert_eq!(
+            merged.findings,
+            [
+                finding(Severity::Critical, "full (reported by demo-1)"),
+                behind
+            ]
+        );
+    }
+}

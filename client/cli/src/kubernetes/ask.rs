@@ -1,0 +1,37 @@
+//! Requests to the broker in one particular pod.
+
+use headwater_client::{Admin, Client, Error};
+
+use super::Kubernetes;
+use super::brokers::CLIENT_PORT;
+use super::connection::PodConnection;
+use super::forward::free_port;
+use crate::failure::{Failure, Outcome};
+use crate::session::Session;
+
+/// Pods that one command talks to at the same time. Each takes a connection to the API server.
+pub(crate) const PODS_AT_ONCE: usize = 8;
+
+/// Runs `request` against the broker in `pod`. No other pod answers in its place.
+pub(crate) async fn ask_broker<T>(
+    kubernetes: &Kubernetes,
+    session: &Session,
+    namespace: &str,
+    pod: &str,
+    request: impl AsyncFnOnce(Admin) -> Result<T, Error>,
+) -> Outcome<T> {
+    let mut connection = PodConnection::open(kubernetes, namespace, pod, CLIENT_PORT).await?;
+    connection.wait_for_broker().await?;
+    let listener = free_port().await?;
+    let config = session.client_config(&listener.local_addr()?.to_string());
+    let carry = async move {
+        let (local, _) = listener.accept().await.map_err(|error| error.to_string())?;
+        connection.carry(local).await
+    };
+    let answer = async { request(Client::connect(config).await?.admin()).await };
+    let doing = format!("ask the broker in pod {pod}");
+    tokio::select! {
+        answer = answer => answer.map_err(|error| Failure::from_client(&doing, &error)),
+        Err(why) = carry => Err(Failure::new(format!("cannot {doing}")).why(why)),
+    }
+}

@@ -1,0 +1,103 @@
+//! One connection to a port of a pod, through a tunnel of the API server.
+
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::Portforwarder;
+use tokio::io::{
+    AsyncBufReadExt as _, AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader, copy, split,
+};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use super::{Kubernetes, Refusal};
+use crate::failure::{Failure, Outcome};
+
+/// The wait for a tunnel, and for a broker's first bytes. A pod on a lost node never answers.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+/// The wait for bytes in flight after one side has closed.
+const LINGER: Duration = Duration::from_secs(1);
+
+/// Bytes in both directions.
+pub(crate) trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
+
+/// A connection to a pod. Dropping it closes the tunnel.
+pub(crate) struct PodConnection {
+    /// The bytes to and from the port.
+    pub(crate) stream: BufReader<Box<dyn Duplex>>,
+    pod: String,
+    /// The kubelet's error message, if it sends one.
+    error: BoxFuture<'static, Option<String>>,
+    tunnel: Portforwarder,
+}
+
+impl PodConnection {
+    /// Opens a tunnel. This succeeds even if nothing listens on the port.
+    pub(crate) async fn open(
+        kubernetes: &Kubernetes,
+        namespace: &str,
+        pod: &str,
+        port: u16,
+    ) -> Result<PodConnection, Refusal> {
+        let doing = format!("open a tunnel to pod {pod}");
+        let (api, ports) = (kubernetes.api::<Pod>(Some(namespace)), [port]);
+        let opening = kubernetes.ask(&doing, api.portforward(pod, &ports));
+        let late = |_| Failure::new(format!("cannot {doing}")).why(no_answer());
+        let mut tunnel = timeout(ANSWER_TIMEOUT, opening).await.map_err(late)??;
+        let stream = tunnel.take_stream(port).expect("the tunnel has this port");
+        let error = tunnel.take_error(port).expect("the tunnel has this port");
+        Ok(PodConnection {
+            stream: BufReader::new(Box::new(stream)),
+            pod: pod.to_owned(),
+            error: error.fuse().boxed(),
+            tunnel,
+        })
+    }
+
+    /// Waits for the HTTP/2 settings that a broker sends first on its gRPC port. They stay in the stream.
+    pub(super) async fn wait_for_broker(&mut self) -> Outcome {
+        let why = tokio::select! {
+            biased;
+            Some(why) = &mut self.error => why.trim().to_owned(),
+            first = timeout(ANSWER_TIMEOUT, self.stream.fill_buf()) => match first {
+                Ok(Ok([_, ..])) => return Ok(()),
+                Ok(_) => "the connection was closed".to_owned(),
+                Err(_) => no_answer(),
+            },
+        };
+        Err(Failure::new(format!("cannot reach the broker in pod {}", self.pod)).why(why))
+    }
+
+    /// Copies bytes both ways until one side ends.
+    pub(super) async fn carry(mut self, local: TcpStream) -> Result<(), String> {
+        let (mut from_pod, mut to_pod) = split(&mut self.stream);
+        let (mut from_local, mut to_local) = local.into_split();
+        let up = async {
+            // However it ends, nothing more will come from this side.
+            let _ = copy(&mut from_local, &mut to_pod).await;
+            let _ = to_pod.shutdown().await;
+        };
+        let down = copy(&mut from_pod, &mut to_local);
+        tokio::pin!(up, down);
+        let outcome = tokio::select! {
+            _ = &mut down => return Ok(()),
+            () = &mut up => Ok(()),
+            Some(why) = &mut self.error => Err(why.trim().to_owned()),
+        };
+        let _ = timeout(LINGER, &mut down).await;
+        outcome
+    }
+}
+
+impl Drop for PodConnection {
+    fn drop(&mut self) {
+        self.tunnel.abort();
+    }
+}
+
+fn no_answer() -> String {
+    format!("no answer within {ANSWER_TIMEOUT:?}")
+}

@@ -1,0 +1,115 @@
+//! The commands for Kubernetes against a Cluster of three pods. Kubernetes lists all as ready, even the dead ones.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::process::{Child, Stdio};
+
+use serde_json::Value;
+
+use crate::api_server::{Api, server};
+use crate::broker::Broker;
+use crate::kubernetes::{demo, list, pod};
+
+fn three(path: &str) -> Option<Value> {
+    match path {
+        "/api/v1/namespaces/shop/pods" => list(&["demo-0", "demo-1", "demo-2"].map(pod)),
+        path => demo(path),
+    }
+}
+
+/// `demo-0` is dead. The other pods lead to the broker.
+fn with_a_dead_pod(broker: &Broker) -> Api {
+    let api = Api::start(three);
+    api.backend("demo-0:7650", server(drop));
+    api.backend("demo-1:7650", broker.endpoint.parse().unwrap());
+    api.backend("demo-2:7650", broker.endpoint.parse().unwrap());
+    api
+}
+
+/// A command that ends with the test.
+struct Running(Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        // It may have ended already.
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+#[test]
+fn status_shows_and_asks_every_pod() {
+    let broker = Broker::start();
+    let api = with_a_dead_pod(&broker);
+    let screen = api.run(&["k8s", "status"]).exits(0).stdout;
+    for pod in ["demo-0", "demo-1", "demo-2"] {
+        assert!(screen.contains(&format!("{pod}   ready")), "{screen}");
+        assert!(api.asked().concat().contains(&format!("{pod}/portforward")));
+    }
+    assert!(
+        screen.contains("demo-0: cannot reach the broker"),
+        "{screen}"
+    );
+    assert!(screen.contains("health: ✓ healthy"), "{screen}");
+}
+
+#[test]
+fn an_imported_context_skips_a_dead_pod_and_outlives_its_own() {
+    let broker = Broker::start();
+    let api = with_a_dead_pod(&broker);
+    api.run(&["context", "import", "demo"]).exits(0);
+    api.run(&["topic", "create", "orders", "--partitions", "1"])
+        .exits(0);
+    let produce = |value| {
+        broker
+            .run_with_input(&["produce", "shop/orders"], value)
+            .exits(0)
+    };
+    produce(b"before\n");
+    let mut command = api.command();
+    command.args(["tail", "orders", "--from", "earliest"]);
+    let mut tail = Running(command.stdout(Stdio::piped()).spawn().unwrap());
+    let mut lines = BufReader::new(tail.0.stdout.take().unwrap()).lines();
+    assert!(lines.next().unwrap().unwrap().contains("before"));
+
+    api.backend("demo-1:7650", server(drop));
+    api.cut();
+    produce(b"after\n");
+    assert!(lines.next().unwrap().unwrap().contains("after"));
+    assert!(api.asked().concat().contains("demo-2/portforward"));
+}
+
+/// The Kafka port is fixed, so the test takes a loopback address of its own. Only Linux has those by default.
+#[cfg(target_os = "linux")]
+#[test]
+fn the_kafka_port_moves_to_a_pod_whose_broker_answers() {
+    let says =
+        |text: &'static str| server(move |mut stream| stream.write_all(text.as_bytes()).unwrap());
+    let api = Api::start(three);
+    for pod in ["demo-0", "demo-1"] {
+        api.backend(&format!("{pod}:7650"), says("settings"));
+        api.backend(&format!("{pod}:9092"), says(pod));
+    }
+    let [_, _, high, low] = std::process::id().to_be_bytes();
+    let address = format!("127.92.{high}.{low}");
+    let mut command = api.command();
+    command.args([
+        "k8s",
+        "port-forward",
+        "--kafka",
+        "--port",
+        "0",
+        "--address",
+        &address,
+    ]);
+    let mut forward = Running(command.stderr(Stdio::piped()).spawn().unwrap());
+    let mut said = BufReader::new(forward.0.stderr.take().unwrap()).lines();
+    assert!(said.any(|line| line.unwrap().contains("connect to 127.0.0.1:9092")));
+    let answer = || {
+        let stream = std::net::TcpStream::connect((address.as_str(), 9092)).unwrap();
+        std::io::read_to_string(stream).unwrap()
+    };
+    assert_eq!(answer(), "demo-0");
+    api.backend("demo-0:7650", server(drop));
+    api.backend("demo-0:9092", server(drop));
+    assert_eq!(answer(), "demo-1");
+}
