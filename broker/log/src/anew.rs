@@ -12,7 +12,14 @@ impl Log {
     /// Drops every record and goes on at `local_start`, behind the end, as a log does whose records from `log_start` on are
     /// in the tier. The log start never moves back. Blocking; after an I/O error the log is unusable until it is opened
     /// again. A crash leaves the log as it was, or the new one.
-    pub fn begin_anew(&mut self, log_start: Offset, local_start: Offset) -> Result<(), LogError> {
+    ///
+    /// `producers` is the state at `local_start`, see [`crate::LogView::copy_producers`]. Bytes that do not verify count as none.
+    pub fn begin_anew(
+        &mut self,
+        log_start: Offset,
+        local_start: Offset,
+        producers: &[u8],
+    ) -> Result<(), LogError> {
         self.check_usable()?;
         if local_start <= self.end || log_start > local_start {
             return Err(LogError::OutOfRange {
@@ -33,12 +40,15 @@ impl Log {
         self.local_start = local_start;
         self.end = local_start;
         self.shared.clip_damage(local_start, local_start);
+        self.producers = Producers::decode(producers).unwrap_or_default();
+        // No batch of this log can rebuild it. Until the commit it lies behind the end, where recovery removes it.
+        let snapshot = files::at_offset(self.key, local_start, files::PRODUCERS);
+        files::replace(&*self.env.disk, &snapshot, &self.producers.encode(), true)?;
         // This commits: offsets below a local start are taken for ever.
         self.start_job().run()?;
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
-        self.producers = Producers::default();
-        self.roll()?;
+        self.begin_segment()?;
         self.reclaim(usize::MAX)?;
         self.unsynced.clear();
         files::sync_dirs(&*self.env.disk, &files::dirs_to_root(self.key))?;

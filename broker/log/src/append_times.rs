@@ -5,6 +5,7 @@ use crate::limits::{APPEND_MARK_MS_MIN, APPEND_MARKS_MAX};
 use headwater_record::Offset;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
+use std::sync::Arc;
 
 /// Width of a mark in the file.
 const ENTRY_BYTES: usize = 20;
@@ -49,9 +50,10 @@ impl AppendMark {
 }
 
 /// The marks of a partition, thinned to a bound. Offsets grow strictly, times never fall.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct AppendTimes {
-    marks: Vec<AppendMark>,
+    /// Shared with views.
+    marks: Arc<Vec<AppendMark>>,
     /// No record was appended later.
     latest_ms: Option<i64>,
     /// Marks in the file, which may be more than `marks` where some did not verify.
@@ -78,7 +80,7 @@ impl AppendTimes {
             };
             let fits = |last: &AppendMark| last.offset < mark.offset && last.ms <= mark.ms;
             if times.marks.last().is_none_or(fits) {
-                times.marks.push(mark);
+                Arc::make_mut(&mut times.marks).push(mark);
             }
         }
         while times.marks.len() > APPEND_MARKS_MAX {
@@ -107,7 +109,7 @@ impl AppendTimes {
             return (ms, None);
         }
         let mark = AppendMark { offset, ms };
-        self.marks.push(mark);
+        Arc::make_mut(&mut self.marks).push(mark);
         if self.marks.len() > APPEND_MARKS_MAX {
             self.thin();
             return (ms, Some(self.rewrite()));
@@ -149,7 +151,7 @@ impl AppendTimes {
         if kept == self.marks.len() {
             return None;
         }
-        self.marks.truncate(kept);
+        Arc::make_mut(&mut self.marks).truncate(kept);
         Some(self.rewrite())
     }
 
@@ -157,7 +159,7 @@ impl AppendTimes {
     fn thin(&mut self) {
         let newest = self.marks.len().saturating_sub(1);
         let mut at = 0;
-        self.marks.retain(|_| {
+        Arc::make_mut(&mut self.marks).retain(|_| {
             at += 1;
             (at - 1) % 2 == 0 || at - 1 == newest
         });

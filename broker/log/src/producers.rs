@@ -133,6 +133,15 @@ impl Producers {
         self.by_id.is_empty()
     }
 
+    /// The state without the batches from `end` on.
+    pub(crate) fn before(mut self, end: Offset) -> Producers {
+        self.by_id.retain(|_, producer| {
+            producer.batches.retain(|batch| batch.base_offset < end);
+            !producer.batches.is_empty()
+        });
+        self
+    }
+
     /// Classifies a batch; changes nothing.
     pub(crate) fn check(
         &self,

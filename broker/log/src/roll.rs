@@ -47,11 +47,17 @@ impl Log {
 
     /// Seals the active segment and begins another at the end.
     pub(crate) fn roll(&mut self) -> Result<(), LogError> {
+        self.begin_segment()?;
+        self.write_producers();
+        Ok(())
+    }
+
+    /// The same without a snapshot of the producer state.
+    pub(crate) fn begin_segment(&mut self) -> Result<(), LogError> {
         let path = files::at_offset(self.key, self.end, LOG);
         let file = create_empty(&self.env, &path)?;
         self.env.files.put(&path, file);
         self.active().seal_index(&self.env);
-        self.write_producers();
         let index = SegmentIndex::new(self.config.index_interval_bytes);
         let segment = Segment::new(self.key, self.end, self.end, 0, Some(index));
         Arc::make_mut(&mut self.segments).push(Arc::new(segment));

@@ -1,10 +1,14 @@
 //! Reading: a snapshot of a log that never waits for its writer.
 
+use crate::append_times::AppendTimes;
+use crate::config::PartitionKey;
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
+use crate::files::{self, Names, PRODUCERS};
 use crate::limits::{BATCH_BYTES_MAX, READ_NOW_BYTES_MAX, SCAN_CHUNK_BYTES};
 use crate::log::Log;
 use crate::planted::{self, Bug};
+use crate::producers::Producers;
 use crate::scan::{ChunkReader, Context, Step, Walk};
 use crate::segment::{Place, Segment};
 use crate::shared::Shared;
@@ -21,11 +25,13 @@ use std::sync::atomic::Ordering;
 pub struct LogView(Arc<Snapshot>);
 
 struct Snapshot {
+    key: PartitionKey,
     env: Arc<LogEnv>,
     shared: Arc<Shared>,
     generation: u64,
     segments: Arc<Vec<Arc<Segment>>>,
     epochs: Arc<Epochs>,
+    append_times: AppendTimes,
     log_start: Offset,
     local_start: Offset,
     end: Offset,
@@ -49,6 +55,8 @@ impl Log {
     /// A snapshot for readers; cheap. Take a new one after append, roll, truncate, delete.
     pub fn view(&self) -> LogView {
         LogView(Arc::new(Snapshot {
+            key: self.key,
+            append_times: self.append_times.clone(),
             env: Arc::clone(&self.env),
             shared: Arc::clone(&self.shared),
             generation: self.shared.generation.load(Ordering::Acquire),
@@ -141,6 +149,26 @@ impl LogView {
         let first = segments.find(|segment| view.local_start < segment.end_offset());
         let first = first.or(view.segments.last());
         first.map_or(view.local_start, |segment| segment.base_offset())
+    }
+
+    /// A time that no record below `end` was appended after, in milliseconds since 1970; `None` if that is not known.
+    pub fn latest_append_ms(&self, end: Offset) -> Option<i64> {
+        self.0.append_times.latest_below(end)
+    }
+
+    /// The producer state that a copy begins with, for [`Log::begin_anew`]; empty if there is no snapshot. Blocking.
+    pub fn copy_producers(&self) -> Result<Vec<u8>, LogError> {
+        let (disk, key, start) = (&*self.0.env.disk, self.0.key, self.copy_start());
+        let dir = files::partition_dir(key);
+        let names = Names::of(disk.list(&dir).map_err(LogError::io("list", &dir))?);
+        // Only the newest snapshots are kept. What a later one has forgotten, the copy would forget by then too.
+        for at in names.producers.into_iter().filter(|at| *at >= start) {
+            let bytes = files::read_small(disk, &files::at_offset(key, at, PRODUCERS))?;
+            if let Some(producers) = bytes.and_then(|bytes| Producers::decode(&bytes)) {
+                return Ok(producers.before(start).encode());
+            }
+        }
+        Ok(Vec::new())
     }
 
     /// As [`LogView::read`], for whoever copies the log: from [`LogView::copy_start`] to the end.

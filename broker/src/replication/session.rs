@@ -6,7 +6,7 @@
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_core::replica::Fetch;
+use headwater_core::replica::{Diverged, Fetch};
 use headwater_log::{LogError, LogView, PartitionKey, ReadSlice};
 use headwater_proto::internal::v1;
 use headwater_record::{LeaderEpoch, Offset};
@@ -73,7 +73,7 @@ enum News {
     /// Another high watermark or log start.
     Bounds,
     Records,
-    Divergence(v1::ReplicateDivergence),
+    Divergence(Diverged),
     /// Nothing any more: it is closed, or the follower asks about an earlier leadership.
     Gone,
 }
@@ -204,7 +204,11 @@ impl Session {
                 break;
             };
             if let Some(answer) = self.answer(number, room).await {
-                room = room.saturating_sub(answer.batches.len());
+                let producers = answer
+                    .divergence
+                    .as_ref()
+                    .map_or(0, |it| it.producers.len());
+                room = room.saturating_sub(answer.batches.len() + producers);
                 answers.push(answer);
             }
         }
@@ -219,31 +223,40 @@ impl Session {
         let is_late = self.late.remove(&number);
         let mut divergence = None;
         let mut batches = bytes::Bytes::new();
-        match news {
+        let mut append_time_ms = None;
+        let outcome = match news {
             News::None => return None,
             News::Gone => {
                 self.forget(number);
                 return None;
             }
-            News::Bounds if is_late => {}
+            News::Bounds if is_late => Ok(()),
             News::Bounds => {
                 self.tell_later(number);
                 return None;
             }
-            News::Divergence(diverged) => divergence = Some(diverged),
-            News::Records => {
+            News::Divergence(diverged) => {
                 let view = published.as_ref()?.view.clone();
-                match read(view, fetch.from, bytes_max).await {
-                    Ok(slice) => batches = slice.bytes,
-                    Err(error) => {
-                        if !std::mem::replace(&mut place.has_failed, true) {
-                            tracing::error!(key = ?place.key, %error, "records cannot be replicated");
-                        }
-                        self.tell_later(number);
-                        return None;
-                    }
-                }
+                let read = tokio::task::spawn_blocking(move || diverged.with_producers(&view));
+                let read = read.await.unwrap_or(Err(LogError::Failed));
+                read.map(|diverged| divergence = Some(wire::divergence(&diverged)))
             }
+            News::Records => {
+                let view = &published.as_ref()?.view;
+                read(view.clone(), fetch.from, bytes_max)
+                    .await
+                    .map(|slice| {
+                        append_time_ms = view.latest_append_ms(slice.next_offset);
+                        batches = slice.bytes;
+                    })
+            }
+        };
+        if let Err(error) = outcome {
+            if !std::mem::replace(&mut place.has_failed, true) {
+                tracing::error!(key = ?place.key, %error, "records cannot be replicated");
+            }
+            self.tell_later(number);
+            return None;
         }
         let Published {
             high_watermark,
@@ -260,7 +273,7 @@ impl Session {
             leader_epoch: fetch.leader_epoch.0 as i32,
             high_watermark: high_watermark.to_i64(),
             log_start: view.log_start().to_i64(),
-            append_time_ms: self.leaders.clock.now().wall_ms,
+            append_time_ms: append_time_ms.unwrap_or_else(|| self.leaders.clock.now().wall_ms),
             divergence,
             batches,
         })
@@ -314,7 +327,7 @@ impl Place {
             Some(LeaderEpoch(_)) | None => return News::None,
         }
         if let Some(diverged) = fetch.divergence_in(view) {
-            return News::Divergence(wire::divergence(&diverged));
+            return News::Divergence(diverged);
         }
         if fetch.from < view.end() {
             return News::Records;

@@ -11,6 +11,7 @@ use headwater_record::Offset;
 use uuid::Uuid;
 
 use self::node::{Nodes, TOPIC, cluster, peer};
+use crate::partition::shown::Published;
 
 fn key(index: u32) -> PartitionKey {
     TOPIC.partition(PartitionIdx(index))
@@ -30,6 +31,11 @@ fn a_follower_takes_over_its_leaders_log_byte_for_byte() {
     nodes.run(follower.until(key(0), |shown| shown.view.end() == end));
     assert_eq!(follower.bytes(key(0)), leader.bytes(key(0)));
     nodes.run(follower.until(key(0), |shown| shown.high_watermark == end));
+    let appended_ms = |shown: &Published| shown.view.latest_append_ms(end);
+    assert_eq!(
+        appended_ms(&follower.shown(key(0))),
+        appended_ms(&leader.shown(key(0)))
+    );
     let refused = nodes.run(follower.append(key(0), Acks::All, 1));
     assert_eq!(refused, Err(Refusal::NotLeader));
 }

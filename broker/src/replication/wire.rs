@@ -61,6 +61,7 @@ pub(super) fn divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
         epoch: diverged.epoch.map(number),
         end: diverged.end.to_i64(),
         log_start: diverged.log_start.to_i64(),
+        producers: diverged.producers.clone(),
     }
 }
 
@@ -93,6 +94,7 @@ pub(super) fn answered(answer: v1::ReplicateAnswer) -> Result<Answered, WireErro
                 epoch: divergence.epoch.map(epoch).transpose()?,
                 end: offset(divergence.end)?,
                 log_start: offset(divergence.log_start)?,
+                producers: divergence.producers,
             }),
             is_last: true,
         });

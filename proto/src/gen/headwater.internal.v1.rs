@@ -2256,7 +2256,7 @@ pub struct ReplicateAnswer {
 }
 /// The follower has other records than the leader below the offset that it asked for, or asked for
 /// some that are not on the leader's disk any more.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplicateDivergence {
     /// Where the fetch that is answered asked from.
     #[prost(int64, tag = "1")]
@@ -2273,6 +2273,9 @@ pub struct ReplicateDivergence {
     /// Where the leader's log starts, if copies begin later: what lies between is in the tier.
     #[prost(int64, tag = "5")]
     pub log_start: i64,
+    /// The producer state where copies begin, as a snapshot file holds it, for a follower that ends before that.
+    #[prost(bytes = "bytes", tag = "6")]
+    pub producers: ::prost::bytes::Bytes,
 }
 /// Generated client implementations.
 pub mod replication_service_client {

@@ -132,7 +132,10 @@ impl Simulation {
                 continue;
             }
             if let Some(diverged) = fetch.divergence_in(&view) {
-                if std::mem::replace(&mut report.asks, false) {
+                if report.asks
+                    && let Ok(diverged) = diverged.with_producers(&view)
+                {
+                    report.asks = false;
                     answers.push(Message::Diverged(process, key, diverged));
                 }
                 continue;

@@ -6,8 +6,9 @@
 
 use std::collections::VecDeque;
 
+use bytes::Bytes;
 use headwater_log::planted::{self, Bug};
-use headwater_log::{Log, LogView};
+use headwater_log::{Log, LogError, LogView};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
 /// What a follower asks its leader for, and how far it has got.
@@ -62,6 +63,7 @@ impl Fetch {
             epoch,
             end,
             log_start: log_start.min(copy_start),
+            producers: Bytes::new(),
         })
     }
 
@@ -88,7 +90,7 @@ pub struct Records {
 }
 
 /// The answer to a fetch of a log that does not.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Diverged {
     /// What is answered.
     pub fetch: Fetch,
@@ -100,4 +102,16 @@ pub struct Diverged {
     pub end: Offset,
     /// The leader's log start, if copies begin later: what lies between the two is in the tier.
     pub log_start: Offset,
+    /// The producer state at `end`, for a follower that begins anew there.
+    pub producers: Bytes,
+}
+
+impl Diverged {
+    /// The answer with the producer state, if the follower needs it. Blocking.
+    pub fn with_producers(mut self, view: &LogView) -> Result<Diverged, LogError> {
+        if self.fetch.from < view.copy_start() {
+            self.producers = view.copy_producers()?.into();
+        }
+        Ok(self)
+    }
 }

@@ -5,6 +5,7 @@
 //! the in-sync set has to be decided first. If it was away for so long that the leader's disk has
 //! only what comes later, it begins anew there.
 
+use bytes::Bytes;
 use headwater_log::{LogError, Now};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -19,6 +20,8 @@ pub(super) struct Follower {
     cut_at: Option<Offset>,
     /// The log start of a log that is begun anew.
     log_start: Offset,
+    /// Its producer state.
+    producers: Bytes,
     /// They begin with an epoch that the epochs file does not name durably yet.
     epoch_pending: Option<Records>,
 }
@@ -29,6 +32,7 @@ impl Follower {
             epoch,
             cut_at: None,
             log_start: Offset::ZERO,
+            producers: Bytes::new(),
             epoch_pending: None,
         }
     }
@@ -145,6 +149,7 @@ impl Follower {
         if present == Some(diverged.fetch.position()) && cut_at >= local.high_watermark {
             self.cut_at = Some(cut_at);
             self.log_start = diverged.log_start;
+            self.producers = diverged.producers.clone();
             self.epoch_pending = None;
             outputs.push(Output::NeedTruncate);
         }
@@ -154,7 +159,7 @@ impl Follower {
     pub(super) fn truncate(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
         match self.cut_at.take() {
             Some(start) if !local.failed && start > local.log.end() => {
-                local.begin_anew(self.log_start, start)
+                local.begin_anew(self.log_start, start, &std::mem::take(&mut self.producers))
             }
             Some(end) if !local.failed => local.log.truncate(end),
             _ => Ok(()),

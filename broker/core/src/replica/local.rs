@@ -166,8 +166,9 @@ impl LocalLog {
         &mut self,
         log_start: Offset,
         local_start: Offset,
+        producers: &[u8],
     ) -> Result<(), LogError> {
-        self.log.begin_anew(log_start, local_start)?;
+        self.log.begin_anew(log_start, local_start, producers)?;
         // A leader lets go only of what is committed.
         self.high_watermark = local_start;
         Ok(())

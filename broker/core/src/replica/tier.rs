@@ -97,7 +97,7 @@ impl LocalLog {
     /// Goes on behind what the tier holds. Blocking.
     pub(super) fn begin_behind_tier(&mut self) -> Result<(), LogError> {
         match self.is_behind_tier() && !self.failed {
-            true => self.begin_anew(self.in_tier.start, self.in_tier.end),
+            true => self.begin_anew(self.in_tier.start, self.in_tier.end, &[]),
             false => Ok(()),
         }
     }

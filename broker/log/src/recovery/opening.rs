@@ -138,7 +138,7 @@ impl Opening {
         Ok(bytes.and_then(|bytes| Epochs::decode(&bytes)))
     }
 
-    fn producers(&self, at: Offset) -> Result<Option<Producers>, LogError> {
+    pub(super) fn producers(&self, at: Offset) -> Result<Option<Producers>, LogError> {
         let path = files::at_offset(self.key, at, PRODUCERS);
         let bytes = files::read_small(&*self.env.disk, &path)?;
         Ok(bytes.and_then(|bytes| Producers::decode(&bytes)))

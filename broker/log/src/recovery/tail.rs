@@ -189,6 +189,12 @@ impl<'a> Recovery<'a> {
                 }
             }
         }
+        // A crash has interrupted `Log::begin_anew`: the segments are those of the old log.
+        if self.end < self.starts.local
+            && let Some(producers) = self.opening.producers(self.starts.local)?
+        {
+            self.producers = producers;
+        }
         // A lost mark says nothing, but what lies below the local start was there.
         let reached = match self.mark {
             Offset::MAX => self.starts.local,

@@ -54,7 +54,7 @@ fn a_log_that_begins_anew_has_nothing_of_what_it_had() {
     let bench = Bench::new();
     let mut log = left_behind(&bench);
     let job = log.sync_job().unwrap();
-    log.begin_anew(LOG_START, LOCAL_START).unwrap();
+    log.begin_anew(LOG_START, LOCAL_START, &[]).unwrap();
     // It was taken before.
     job.run().unwrap();
     log.synced(job.end);
@@ -69,7 +69,7 @@ fn a_log_begins_anew_behind_its_end_only() {
     let mut log = left_behind(&bench);
     let end = log.end();
     for (log_start, local_start) in [(LOG_START, end), (Offset::new(901), LOCAL_START)] {
-        let error = log.begin_anew(log_start, local_start).unwrap_err();
+        let error = log.begin_anew(log_start, local_start, &[]).unwrap_err();
         assert!(matches!(error, LogError::OutOfRange { .. }), "{error}");
     }
     assert_eq!(offsets(&log.view()).len() as u64, end.get());
@@ -81,7 +81,7 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
     let mut log = left_behind(&bench);
     let (epoch, synced_end) = (log.last_epoch(), log.synced_end());
     bench.disk.keep_images();
-    log.begin_anew(LOG_START, LOCAL_START).unwrap();
+    log.begin_anew(LOG_START, LOCAL_START, &[]).unwrap();
     let images = bench.disk.take_images();
     let (mut old, mut new) = (0, 0);
     for (at, image) in images.iter().enumerate() {
@@ -109,7 +109,7 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
             if !is_new {
                 drop(log);
                 log = bench.reopen(config(), false).0;
-                log.begin_anew(LOG_START, LOCAL_START).unwrap();
+                log.begin_anew(LOG_START, LOCAL_START, &[]).unwrap();
                 goes_on(&bench, log);
             }
         }

@@ -194,3 +194,42 @@ fn producers_whose_batches_are_gone_are_known_after_a_power_loss() {
     assert!(log.segment_count() > 4);
     assert_eq!(after(Survival::Nothing), sent.len());
 }
+
+#[test]
+fn a_copy_knows_the_producers_of_records_that_it_never_gets() {
+    let bench = Bench::new();
+    let mut leader = bench.open(config());
+    let early = of(1, 0, 0, 3);
+    append(&mut leader, &early, NOW);
+    let later = Now {
+        wall_ms: NOW.wall_ms + 2 * MINUTE_MS,
+        ..NOW
+    };
+    for sequence in 0..600 {
+        append(&mut leader, &of(2, 0, sequence, 1), later);
+    }
+    bench.sync(&mut leader);
+    let start = leader.sealed(leader.end())[1].base_offset;
+    leader.drop_local(start).unwrap().run().unwrap();
+    let producers = leader.view().copy_producers().unwrap();
+
+    let bench = Bench::new();
+    let mut copy = bench.open(config());
+    bench.disk.keep_images();
+    copy.begin_anew(Offset::ZERO, start, &producers).unwrap();
+    let knows = |log: &Log| {
+        matches!(
+            log.check_producer(&early, later),
+            ProducerCheck::Duplicate(_)
+        )
+    };
+    assert!(knows(&copy));
+    let not_copied_yet = copy.check_producer(&of(2, 0, 599, 1), later);
+    assert!(!matches!(not_copied_yet, ProducerCheck::Duplicate(_)));
+    for (at, image) in bench.disk.take_images().iter().enumerate() {
+        for seed in 0..10 {
+            let (log, _) = Bench::on(image.crash(Survival::Seeded(seed))).reopen(config(), false);
+            assert_eq!(knows(&log), log.end() == start, "image {at}, seed {seed}");
+        }
+    }
+}

@@ -321,6 +321,7 @@ fn records_wait_for_the_epochs_file_as_it_was_last_asked_for() {
         epoch: None,
         end: Offset::ZERO,
         log_start: Offset::ZERO,
+        producers: Default::default(),
     }));
     assert_eq!(follower.replica.log().last_epoch(), None);
     let leader_epoch = LeaderEpoch(5);

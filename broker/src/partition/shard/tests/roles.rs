@@ -39,6 +39,7 @@ impl Bench {
         let last_epoch = self.view().last_epoch();
         let from = self.view().end();
         let diverged = Diverged {
+            producers: Default::default(),
             fetch: Fetch {
                 leader_epoch: LeaderEpoch(epoch),
                 from,
