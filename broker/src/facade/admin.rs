@@ -87,7 +87,9 @@ impl Broker {
         check_id(topic, &change.topic_id)?;
         let wanted = change.partitions.unwrap_or_default() as usize;
         self.check_room(wanted.saturating_sub(topic.partitions.len()))?;
-        self.check_reach(topic, change.replication_factor)?;
+        if change.replication_factor > Some(topic.replicas() as u32) {
+            self.check_reach("topic.replication_factor", topic)?;
+        }
         let mut config = topic.config.clone();
         config.take(&change.settings, &change.config);
         let command = Command::UpdateTopic(UpdateTopic {
@@ -104,12 +106,11 @@ impl Broker {
         self.change(&topic.name, command, validate_only).await
     }
 
-    /// Whether other brokers reach all records of a topic that is to have so many replicas.
-    fn check_reach(&self, topic: &Topic, replicas: Option<u32>) -> Result<(), BrokerError> {
-        let grows = replicas.is_some_and(|replicas| replicas as usize > topic.replicas());
-        let Some(tier) = self.tier.as_ref().filter(|tier| grows && tier.is_private) else {
+    /// Whether other brokers reach all records of a topic that is to get new replicas.
+    pub(super) fn check_reach(&self, field: &str, topic: &Topic) -> Result<(), BrokerError> {
+        if self.tier.as_ref().is_some_and(|tier| !tier.is_private) {
             return Ok(());
-        };
+        }
         let mut heads = topic
             .partitions
             .iter()
@@ -118,12 +119,11 @@ impl Broker {
             return Ok(());
         }
         let message = format!(
-            "topic {} has records in the tier {}, which one broker alone reaches, so that no other can serve them; \
-             stop the broker, copy all objects under the same keys to a store that every broker reaches, set tier.url to \
-             it, and start",
-            topic.name, tier.url
+            "topic {} has records in a tier that not all brokers reach; stop the broker that has it, move its objects \
+             to a shared store under the same keys, and start every broker with that store as tier.url",
+            topic.name
         );
-        Err(BrokerError::invalid("topic.replication_factor", message))
+        Err(BrokerError::invalid(field, message))
     }
 
     /// Whether this broker may hold that many more partitions.

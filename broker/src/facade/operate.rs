@@ -1,5 +1,8 @@
 //! What the people who run the cluster do with its brokers.
 
+use std::collections::BTreeSet;
+
+use headwater_core::ids::TopicId;
 use headwater_core::metadata::Command;
 use headwater_core::placement::{Operation, Plan};
 
@@ -16,7 +19,22 @@ impl Broker {
         validate_only: bool,
     ) -> Result<Plan, BrokerError> {
         self.authorize(principal, Action::Administer, Resource::Cluster)?;
-        let planned = operation.plan(&self.image())?;
+        let image = self.image();
+        // A tier on a lost disk is lost with it.
+        let keeps_tier = !matches!(operation, Operation::Replace { .. });
+        let planned = operation.plan(&image)?;
+        let copied = planned.plan.moves.iter().filter(|one| {
+            keeps_tier
+                && one
+                    .after
+                    .replicas
+                    .iter()
+                    .any(|id| !one.before.replicas.contains(id))
+        });
+        let topics: BTreeSet<TopicId> = copied.map(|one| TopicId(one.partition.topic)).collect();
+        for topic in topics.into_iter().filter_map(|id| image.topic_by_id(id)) {
+            self.check_reach("replicas", topic)?;
+        }
         if !validate_only {
             for command in planned.commands {
                 self.metadata.propose(command).await?;

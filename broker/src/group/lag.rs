@@ -1,10 +1,13 @@
 //! Looks at all groups from time to time: how far behind they are, for metrics, and what is wrong with them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_core::group::{Answer, GroupDescription, GroupKey, Input};
 use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
 use tokio::time::interval;
 
 use super::backup::Backup;
@@ -31,9 +34,13 @@ pub(crate) async fn watch(broker: Arc<Broker>, stopped: impl Future<Output = ()>
         }
         let groups = all(&broker).await;
         backup.write(&broker, &groups).await;
+        let elsewhere = tokio::select! {
+            offsets = offsets_elsewhere(&broker, &groups) => offsets,
+            () = &mut stopped => return,
+        };
         let looking = broker.clone();
         // Times of records are read from the disk.
-        let looked = tokio::task::spawn_blocking(move || look(&looking, &groups));
+        let looked = tokio::task::spawn_blocking(move || look(&looking, &groups, &elsewhere));
         let looks = looked.await.expect("looking does not panic");
         let now_ms = broker.clock.now().monotonic_ms;
         if let Some(findings) = windows.look(now_ms, &looks) {
@@ -70,8 +77,41 @@ async fn all(broker: &Broker) -> Vec<GroupDescription> {
     groups
 }
 
+/// Log start and high watermark of the groups' partitions that have no replica here. Asks each leader once for each topic.
+async fn offsets_elsewhere(
+    broker: &Broker,
+    groups: &[GroupDescription],
+) -> BTreeMap<PartitionKey, Range<Offset>> {
+    let image = broker.image();
+    let read = groups.iter().flat_map(|group| &group.offsets);
+    let absent = read.filter(|(key, _)| broker.registry.get(*key).is_none());
+    let leaders =
+        absent.filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))));
+    let leaders: BTreeSet<_> = leaders.collect();
+    let mut offsets = BTreeMap::new();
+    for (leader, id) in leaders {
+        let Some((forwarding, topic)) = broker.forwarding.as_ref().zip(image.topic_by_id(id))
+        else {
+            continue;
+        };
+        for led in forwarding
+            .list_partitions(leader, topic.name.as_str())
+            .await
+        {
+            let [start, end] = [led.log_start_offset, led.high_watermark].map(Offset::from_i64);
+            let key = id.partition(PartitionIdx(led.partition as u32));
+            offsets.extend(start.zip(end).map(|(start, end)| (key, start..end)));
+        }
+    }
+    offsets
+}
+
 /// How far each group is; shows it as metrics too.
-fn look(broker: &Broker, groups: &[GroupDescription]) -> BTreeMap<GroupKey, Look> {
+fn look(
+    broker: &Broker,
+    groups: &[GroupDescription],
+    elsewhere: &BTreeMap<PartitionKey, Range<Offset>>,
+) -> BTreeMap<GroupKey, Look> {
     let image = broker.image();
     let now_ms = broker.clock.now().wall_ms;
     let mut lags: BTreeMap<GroupTopic, GroupLag> = BTreeMap::new();
@@ -90,16 +130,18 @@ fn look(broker: &Broker, groups: &[GroupDescription]) -> BTreeMap<GroupKey, Look
                 .registry
                 .get(*partition)
                 .and_then(|handle| handle.published());
-            let (Some(topic), Some(shown)) = (topic, shown) else {
+            let here = shown
+                .as_ref()
+                .map(|shown| shown.view.log_start()..shown.high_watermark);
+            let Some((topic, offsets)) = topic.zip(here.as_ref().or(elsewhere.get(partition)))
+            else {
                 continue;
             };
-            let next = committed.offset.max(shown.view.log_start());
-            let lag = shown.high_watermark.get().saturating_sub(next.get());
-            let since_ms = if lag > 0 {
-                shown.view.time_of(next)
-            } else {
-                None
-            };
+            let next = committed.offset.max(offsets.start);
+            let lag = offsets.end.get().saturating_sub(next.get());
+            let since_ms = shown
+                .filter(|_| lag > 0)
+                .and_then(|shown| shown.view.time_of(next));
             let name = GroupTopic {
                 namespace: key.namespace().to_owned(),
                 group: key.name().to_owned(),

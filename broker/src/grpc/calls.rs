@@ -134,7 +134,7 @@ impl Forwarding {
     }
 
     /// What a broker shows of the partitions of a topic that it leads; nothing if it cannot be reached.
-    pub(super) async fn list_partitions(
+    pub(crate) async fn list_partitions(
         &self,
         leader: BrokerId,
         topic: &str,

@@ -13,7 +13,7 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::time::timeout;
 
-use super::member::{Member, MemberParts};
+use super::member::{FromOthers, Member, MemberParts};
 use super::{Proposal, Reply};
 use crate::error::BrokerError;
 use crate::limits::{METADATA_COMMANDS_PER_GROUP_MAX, QUORUM_TICK};
@@ -70,11 +70,7 @@ impl Driver {
             for proposal in first.into_iter().chain(rest) {
                 match proposal {
                     Proposal::Command { command, reply } => group.push((*command, reply)),
-                    Proposal::FromOthers(from_others) => {
-                        if let Backend::Quorum(member) = &mut self.backend {
-                            member.take(from_others);
-                        }
-                    }
+                    Proposal::FromOthers(from_others) => self.take(from_others),
                     Proposal::Stop { done } => stop = Some(done),
                 }
             }
@@ -84,6 +80,18 @@ impl Driver {
                 let _ = done.send(());
                 return;
             }
+        }
+    }
+
+    fn take(&mut self, from_others: FromOthers) {
+        match (&mut self.backend, from_others, self.storage.get()) {
+            (Backend::Quorum(member), from_others, _) => member.take(from_others),
+            // To go on alone would make two clusters of one.
+            (Backend::Alone(_), FromOthers::Input(_), Some(storage)) => storage.give_up(
+                "other brokers know this broker as one of several, but its data directory is from before they joined; \
+                 replace the broker with an empty data directory",
+            ),
+            (Backend::Alone(_), ..) => {}
         }
     }
 

@@ -1,11 +1,12 @@
 //! Three brokers in this process, over real sockets.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::join_all;
 use headwater_broker::findings::{Finding, FindingReason};
 use headwater_core::ids::{BrokerId, IncarnationId, StorageId};
-use headwater_core::metadata::{Identity, Partition};
+use headwater_core::metadata::{Command, Identity, Partition};
 use headwater_log::OsDisk;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use uuid::Uuid;
@@ -17,6 +18,11 @@ const SECRET: &str = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789
 
 /// Starts brokers at once, as a cluster that was off comes back: the first at an address that the others know.
 pub(super) async fn start(dirs: Vec<TempDir>) -> Vec<Harness> {
+    start_with(dirs, &[]).await
+}
+
+/// The same with more settings.
+async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec<Harness> {
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let first = free.local_addr().unwrap().to_string();
     drop(free);
@@ -25,8 +31,8 @@ pub(super) async fn start(dirs: Vec<TempDir>) -> Vec<Harness> {
         async move {
             let name = format!("broker-{number}");
             match number {
-                0 => start_one(dir, &name, ("true", &first, "none")).await,
-                _ => start_one(dir, &name, ("false", "127.0.0.1:0", &first)).await,
+                0 => start_one(dir, &name, ("true", &first, "none"), more).await,
+                _ => start_one(dir, &name, ("false", "127.0.0.1:0", &first), more).await,
             }
         }
     };
@@ -38,6 +44,7 @@ async fn start_one(
     dir: TempDir,
     name: &str,
     (form, internal, join): (&str, &str, &str),
+    more: &[(&str, &str)],
 ) -> Harness {
     let secret = dir.path().join("secret");
     std::fs::write(&secret, SECRET).unwrap();
@@ -51,12 +58,12 @@ async fn start_one(
         ("listen.kafka", "127.0.0.1:0"),
         ("listen.kafka_brokers", "one"),
     ];
-    Harness::start_on(dir, &settings).await
+    Harness::start_on(dir, &[&settings, more].concat()).await
 }
 
 /// Starts a new broker of a cluster.
 pub(super) async fn join(first: &str, name: &str) -> Harness {
-    start_one(empty(), name, ("false", "127.0.0.1:0", first)).await
+    start_one(empty(), name, ("false", "127.0.0.1:0", first), &[]).await
 }
 
 pub(super) fn empty() -> TempDir {
@@ -134,8 +141,76 @@ async fn the_topic_of_an_old_broker_grows_to_three_replicas_and_outlives_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_released_broker_with_a_tier_grows_once_all_brokers_reach_the_tier() {
+    let mut private = start_with(
+        vec![fixture("data-0.1-level-2"), empty()],
+        &[("tier.url", "fs:")],
+    )
+    .await;
+    private[0].create("on-both", 1).await;
+    wait(&private[0], "on-both", |partition| partition.isr.len() == 2).await;
+    let away = v1::DecommissionBrokerRequest {
+        broker_id: 1,
+        validate_only: false,
+    };
+    let name = "on-both".to_owned();
+    private[0]
+        .topics
+        .delete_topic(v1::DeleteTopicRequest {
+            name,
+            ..Default::default()
+        })
+        .await
+        .unwrap();
+    let refused = private[0]
+        .cluster
+        .decommission_broker(away)
+        .await
+        .unwrap_err();
+    assert!(
+        refused.message().contains("not all brokers reach"),
+        "{refused}"
+    );
+
+    let (old, shared) = (fixture("data-0.1-level-2"), empty());
+    std::fs::rename(old.path().join("tier"), shared.path()).unwrap();
+    let url = format!("fs:{}", shared.path().display());
+    let mut brokers = start_with(vec![old, empty(), empty()], &[("tier.url", &url)]).await;
+    grow(&mut brokers[0], "kept").await;
+    wait(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
+    let first = brokers.remove(0);
+    let gone = own(&first);
+    first.broker.stop().await.unwrap();
+    for broker in &brokers {
+        wait(broker, "kept", |partition| {
+            partition.leader.is_some_and(|leader| leader != gone)
+        })
+        .await;
+    }
+    let mut expected = flights(640);
+    expected.extend(["sale 5".to_owned(), "sale 5".to_owned()]);
+    expected.sort();
+    assert_eq!(values(&mut brokers, "kept", 2).await, expected);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_killed_cluster_of_level_4_comes_back_at_other_addresses() {
-    let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("data-0.1-level-4/{broker}")));
+    comes_back("data-0.1-level-4").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_killed_cluster_of_level_5_comes_back_with_its_racks() {
+    let image = comes_back("data-0.1-level-5").await[0].broker.image();
+    let racks: Vec<&str> = image.brokers().map(|broker| &*broker.rack).collect();
+    assert_eq!(
+        (racks, image.disruption_token()),
+        (vec!["zone-1", "zone-2", "zone-3"], None)
+    );
+}
+
+/// Starts the three brokers of a fixture, and reads their records and their group.
+async fn comes_back(cluster: &str) -> Vec<Harness> {
+    let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("{cluster}/{broker}")));
     let mut brokers = start(dirs.into()).await;
     wait(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
     let mut expected = flights(40);
@@ -156,6 +231,7 @@ async fn a_killed_cluster_of_level_4_comes_back_at_other_addresses() {
     let found = groups.get_group(asked).await.unwrap().into_inner();
     let lags: Vec<_> = found.partitions.iter().map(|place| place.lag).collect();
     assert_eq!(lags, [Some(0), Some(0)], "{found:?}");
+    brokers
 }
 
 /// Leaves a data directory as a power cut does: the host has booted since, and the broker was not stopped.
@@ -200,4 +276,63 @@ async fn after_a_power_cut_a_replicated_topic_comes_back_by_itself() {
     let mut findings = findings.flat_map(|harness| harness.broker.facade().findings.list());
     let is_told = |finding: Finding| finding.reason == FindingReason::DataLossPossible;
     assert!(findings.any(is_told));
+}
+
+/// Waits until these brokers vote, and no others.
+async fn votes(harness: &Harness, brokers: [u32; 3]) {
+    let voting = async {
+        loop {
+            let voters = harness.broker.facade().metadata.quorum().voters;
+            if voters.former.is_empty() && voters.present == brokers.map(BrokerId).into() {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), voting)
+        .await
+        .expect("they vote");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn voters_are_spread_over_racks() {
+    let brokers = start(vec![empty(), empty(), empty()]).await;
+    votes(&brokers[0], [1, 2, 3]).await;
+    let _fourth = join(
+        &brokers[0].broker.internal_address().unwrap().to_string(),
+        "fourth",
+    )
+    .await;
+    let metadata = &brokers[0].broker.facade().metadata;
+    for (broker, rack) in [(2, "a"), (3, "a"), (1, "b"), (4, "c")] {
+        let (broker, rack) = (BrokerId(broker), rack.to_owned());
+        metadata
+            .propose(Command::SetRack { broker, rack })
+            .await
+            .unwrap();
+    }
+    tokio::select! {
+        () = votes(&brokers[0], [1, 2, 4]) => {}
+        () = votes(&brokers[0], [1, 3, 4]) => {}
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_from_before_the_growth_does_not_go_on_alone() {
+    let mut brokers = start(vec![fixture("data-0.1"), empty(), empty()]).await;
+    votes(&brokers[1], [1, 2, 3]).await;
+    let first = brokers.remove(0);
+    let address = first.broker.internal_address().unwrap().to_string();
+    first.broker.stop().await.unwrap();
+    let restored = start_one(
+        fixture("data-0.1"),
+        "broker-0",
+        ("false", &address, "none"),
+        &[],
+    )
+    .await;
+    let mut failure = restored.broker.failure();
+    let failed = tokio::time::timeout(Duration::from_secs(60), failure.wait_for(Option::is_some));
+    let why = failed.await.unwrap().unwrap().clone().unwrap();
+    assert!(why.contains("from before they joined"), "{why}");
 }

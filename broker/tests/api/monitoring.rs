@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use headwater_broker::metrics::{GroupLag, GroupTopic};
+use headwater_proto::v1::group_service_client::GroupServiceClient;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
@@ -150,4 +151,50 @@ async fn metrics_show_a_stopped_broker_and_then_the_lost_quorum() {
 
     brokers.remove(1).broker.stop().await.unwrap();
     brokers[0].reports(&["quorum_has_leader 0"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lag_counts_partitions_that_the_coordinator_does_not_hold() {
+    let mut brokers = start(vec![empty(), empty()]).await;
+    brokers[0].reports(&["brokers 2", "brokers_fenced 0"]).await;
+    let topic = Some(v1::Topic {
+        name: "single".to_owned(),
+        partitions: 2,
+        replication_factor: 1,
+        ..v1::Topic::default()
+    });
+    brokers[0]
+        .topics
+        .create_topic(CreateTopicRequest {
+            topic,
+            validate_only: false,
+        })
+        .await
+        .unwrap();
+    wait(&brokers[1], "single", |_| true).await;
+    let mut commit = v1::CommitOffsetsRequest {
+        group: "billing".to_owned(),
+        ..Default::default()
+    };
+    for partition in 0..2 {
+        brokers[0]
+            .produce("single", partition, &["a", "b", "c"])
+            .await;
+        commit.offsets.push(v1::GroupOffset {
+            topic: "single".to_owned(),
+            partition,
+            offset: 1,
+            ..Default::default()
+        });
+    }
+    GroupServiceClient::new(brokers[0].channel.clone())
+        .commit_offsets(commit)
+        .await
+        .unwrap();
+    let lag =
+        [r#"group_lag_records{namespace="default",group="billing",topic="default/single"} 4"#];
+    tokio::select! {
+        () = brokers[0].reports(&lag) => {}
+        () = brokers[1].reports(&lag) => {}
+    }
 }

@@ -19,6 +19,22 @@ impl Racks {
         others.iter().filter(same).count()
     }
 
+    /// The first broker of each rack, then the second of each, and so on. Otherwise the order stays.
+    pub(crate) fn interleave(&self, brokers: &[BrokerId]) -> Vec<BrokerId> {
+        let mut seen = BTreeMap::new();
+        let mut rank = |broker| {
+            self.0.get(broker).map_or(0, |rack| {
+                *seen.entry(rack).and_modify(|rank| *rank += 1).or_insert(0)
+            })
+        };
+        let mut ranked: Vec<(usize, BrokerId)> = brokers
+            .iter()
+            .map(|broker| (rank(broker), *broker))
+            .collect();
+        ranked.sort_by_key(|(rank, _)| *rank);
+        ranked.into_iter().map(|(_, broker)| broker).collect()
+    }
+
     /// Who should hold a replica beside others: of the brokers that take one, by how many they have, a broker in the rack with
     /// the fewest of the others, and of these the one that has the fewest in all.
     pub(crate) fn best_host(

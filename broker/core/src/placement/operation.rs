@@ -216,14 +216,20 @@ impl Draft {
         known.ok_or(Refused::BrokerNotFound { broker })
     }
 
-    /// Partitions of which all that is committed was on one broker alone, which is down.
+    /// Partitions of which all that is committed was on one broker alone, which is down. Brokers that are being
+    /// replaced count as no copy.
     fn only_on(&self, broker: BrokerId) -> Vec<PartitionKey> {
+        let is_given_up = |id: &BrokerId| {
+            self.image
+                .broker(*id)
+                .is_some_and(|it| it.fenced && it.duty == Duty::Leaving)
+        };
         let is_lost = |partition: &Partition| {
             let complete = partition.isr.iter().chain(&partition.eligible);
             let mut known = complete.chain(partition.last_known.keys());
             partition.leader.is_none()
                 && partition.replicas.contains(&broker)
-                && known.all(|id| *id == broker)
+                && known.all(|id| *id == broker || is_given_up(id))
         };
         let partitions = self.image.all_partitions();
         let lost = partitions.filter(|(_, partition)| is_lost(partition));

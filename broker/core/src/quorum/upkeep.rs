@@ -126,6 +126,10 @@ impl Quorum {
         let mut next: Vec<BrokerId> = staying.map(|broker| broker.id).collect();
         // Those who vote go on, the leader first.
         next.sort_by_key(|id| (!present.contains(id), !is_here(*id), *id != self.own));
+        // No rack should have a majority. A broker that is away must not be preferred for its rack.
+        if next.iter().all(|id| is_here(*id)) {
+            next = self.image.racks().interleave(&next);
+        }
         next.truncate(match next.len() {
             0..3 => 1,
             3..5 => 3,

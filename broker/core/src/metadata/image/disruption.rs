@@ -56,7 +56,7 @@ impl Image {
         {
             return Some(format!("broker {} is about to stop", token.broker));
         }
-        // This protects the majority of the quorum too, whoever its voters are.
+        // This protects the majority of three or five voters too, whoever they are.
         if let Some(down) = self
             .brokers()
             .find(|other| other.fenced && other.id != broker)

@@ -119,3 +119,25 @@ fn a_scale_in_moves_each_replica_once_or_is_refused_whole() {
         Err(Refused::TooFewBrokersLeft { .. })
     ));
 }
+
+#[test]
+fn the_second_of_two_lost_disks_has_the_last_copy() {
+    let mut image = cluster(5);
+    let mut topic = create("pair", 1, 1);
+    (topic.replication_factor, topic.config.min_in_sync_replicas) = (Some(2), Some(2));
+    accept(&mut image, Command::CreateTopic(topic));
+    fence(&mut image, 1);
+    fence(&mut image, 2);
+    let replace = |old| Operation::Replace {
+        old: BrokerId(old),
+        new: None,
+        accept_loss: false,
+    };
+    for command in replace(1).plan(&image).unwrap().commands {
+        accept(&mut image, command);
+    }
+    assert!(matches!(
+        replace(2).plan(&image),
+        Err(Refused::LastCopy { .. })
+    ));
+}
