@@ -412,6 +412,10 @@ pub struct BrokerStatus {
     /// How large the volume is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capacity: Option<String>,
+    /// Whether the broker on this claim was seen as a member. Only such a claim is deleted when its
+    /// broker has left.
+    #[serde(default)]
+    pub joined: bool,
     /// The node that the pod ran on last.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,

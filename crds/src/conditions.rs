@@ -66,7 +66,7 @@ pub enum Reason {
     QuorumLost,
     /// The brokers' version runs clusters of one broker only.
     VersionTooOld,
-    /// A pod has to restart, and its claim was deleted.
+    /// The claim of a running broker was deleted.
     ClaimTerminating,
 
     /// The Cluster that the Topic names does not exist.

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use headwater_client::Client;
 use headwater_crds::{Cluster, Reason, Topic};
-use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, kubectl, topic};
+use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, headwater, kubectl, topic};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
@@ -57,6 +57,7 @@ async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volu
                 .all(|broker| !broker.rack.is_empty() && broker.leaders > 0),
         "{brokers:#?}"
     );
+    report_has_each_broker_and_no_secret(&kube).await;
     three.discard().await;
 }
 
@@ -116,4 +117,37 @@ async fn roll(three: &Several<'_>) {
             .iter()
             .all(|uid| !before.contains(uid))
     );
+}
+
+async fn report_has_each_broker_and_no_secret(kube: &Kubernetes) {
+    let home = tempfile::tempdir().unwrap();
+    let file = home.path().join("report.tar.gz");
+    headwater(
+        home.path(),
+        &[
+            "k8s",
+            "report",
+            "three",
+            "-n",
+            NAMESPACE,
+            "--file",
+            file.to_str().unwrap(),
+        ],
+    )
+    .text();
+    let unpacked = Command::new("tar")
+        .arg("-xzvOf")
+        .arg(file)
+        .output()
+        .unwrap();
+    let [names, contents] =
+        [&unpacked.stderr, &unpacked.stdout].map(|bytes| String::from_utf8_lossy(bytes));
+    assert!(
+        ["three-0", "three-1", "three-2"]
+            .iter()
+            .all(|pod| names.contains(pod)),
+        "{names}"
+    );
+    assert!(contents.contains("the log is open"));
+    assert!(!contents.contains(&kube.secret("three").await["secret"]));
 }

@@ -47,11 +47,14 @@ pub(super) async fn converge(
     cluster: &Cluster,
     found: &Found,
 ) -> Result<Outcome, Error> {
-    let mut outcome = apply_spec(context, cluster, found).await?;
-    // Node drains need a true budget even while the spec is paused or wrong.
-    if let Some(verdict) =
-        disruption::guard(context, cluster, found, outcome.restart_reason).await?
-    {
+    let applied = apply_spec(context, cluster, found).await;
+    // Node drains need a true budget even while the spec is paused, wrong or cannot be applied.
+    let reason = applied
+        .as_ref()
+        .map_or(Reason::Error, |outcome| outcome.restart_reason);
+    let guarded = disruption::guard(context, cluster, found, reason).await;
+    let mut outcome = applied?;
+    if let Some(verdict) = guarded? {
         outcome.verdict = verdict;
     }
     Ok(outcome)
@@ -115,6 +118,7 @@ async fn operate(
         (None, Step::Hold(verdict)) => verdict.clone(),
         (None, Step::Nothing) => scaled
             .refused
+            .or_else(|| members::returned_volume(slots, found))
             .or_else(|| observe::worst_obstacle(slots).map(|obstacle| with_quorum(obstacle, found)))
             .or_else(|| members::progress(cluster, found))
             .unwrap_or_else(|| serves(found)),
@@ -154,6 +158,8 @@ pub(super) fn pins(cluster: &Cluster, verdict: &Verdict) -> bool {
 fn serves(found: &Found) -> Verdict {
     let brokers = match found.serving.len() {
         1 => "1 broker serves".to_owned(),
+        2 => "2 brokers serve, which is no safer than 1: the quorum needs 3 to outlive a broker"
+            .to_owned(),
         count => format!("{count} brokers serve"),
     };
     let broker = found.brokers().next();

@@ -1,6 +1,7 @@
 //! All the reading: what there is of the Cluster's children, disks and brokers. No judgement.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use futures::future::try_join_all;
 use headwater_core::metadata::OPERATOR_LEVEL;
@@ -18,6 +19,8 @@ use crate::context::Context;
 
 /// Port of the broker's internal listener.
 pub(super) const INTERNAL_PORT: u16 = 7651;
+/// A broker on a dead node holds up the disruption budget for so long.
+const DESCRIBE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// What there is.
 #[derive(Default)]
@@ -211,7 +214,14 @@ async fn look_into(
     };
     let secret = secret.secret.clone();
     let endpoint = BrokerEndpoint { address, secret };
-    match context.brokers.describe(&endpoint).await {
+    let described =
+        tokio::time::timeout(DESCRIBE_TIMEOUT, context.brokers.describe(&endpoint)).await;
+    let slow = |_| {
+        Err(BrokerError::Unreachable(format!(
+            "no answer within {DESCRIBE_TIMEOUT:?}"
+        )))
+    };
+    match described.unwrap_or_else(slow) {
         Ok(broker) if broker.node_name == slot.name => slot.broker = Some(broker),
         Ok(other) => {
             let why = format!("pod {} has its address now", other.node_name);
@@ -262,10 +272,21 @@ async fn ask_quorum(context: &Context, found: &mut Found) {
             .is_some_and(|broker| !found.is_foreign(broker))
     };
     let serving = found.slots.iter().filter(serves);
-    found.serving = serving.filter_map(|slot| slot.endpoint.clone()).collect();
+    let serving: Vec<&Slot> = serving.collect();
+    found.serving = serving
+        .iter()
+        .filter_map(|slot| slot.endpoint.clone())
+        .collect();
+    // A broker on an old backup leads a quorum of its own, and does not know the others.
+    let is_current = |quorum: &GetMembersResponse| {
+        quorum.quorum_leader.is_some()
+            && serving
+                .iter()
+                .all(|slot| slot.member(quorum).is_some() || slot.is_retired(quorum))
+    };
     for index in 0..found.serving.len() {
         let answer = context.brokers.members(&found.serving[index]).await;
-        found.quorum = answer.ok().filter(|quorum| quorum.quorum_leader.is_some());
+        found.quorum = answer.ok().filter(is_current);
         if found.quorum.is_some() {
             return found.serving.swap(0, index);
         }

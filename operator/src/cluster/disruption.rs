@@ -49,7 +49,7 @@ pub(super) async fn evict(
         .slots
         .iter()
         .any(|slot| slot.name == *pod && slot.is_ready())
-        && let Some(verdict) = set_budget(context, cluster, true).await?
+        && let Some(verdict) = set_budget(context, cluster, found, true).await?
     {
         return Ok(verdict);
     }
@@ -108,17 +108,33 @@ pub(super) async fn guard(
     {
         return Ok(Some(Verdict::error(&error)));
     }
-    let is_safe = quorum.is_some_and(|quorum| quorum.any_may_stop)
-        && observe::worst_obstacle(slots).is_none();
+    let serves =
+        |slot: &Slot, quorum| slot.waits_for_room(quorum) || observe::obstacle(slot).is_none();
+    let is_safe = quorum
+        .is_some_and(|quorum| quorum.any_may_stop && slots.iter().all(|slot| serves(slot, quorum)));
     // A single broker has nobody to wait for, and must not block the drain of its node for ever.
-    set_budget(context, cluster, is_safe || slots.len() == 1).await
+    let allows_one = (is_safe || slots.len() == 1) && !slots.iter().any(Slot::is_claim_terminating);
+    set_budget(context, cluster, found, allows_one).await
 }
 
 async fn set_budget(
     context: &Context,
     cluster: &Cluster,
+    found: &Found,
     allows_one: bool,
 ) -> Result<Option<Verdict>, Error> {
-    let budget = serde_json::to_value(build::disruption_budget(cluster, allows_one))?;
+    // Kubernetes counts pods that never joined as unavailable.
+    let (wanted, _) = found.split(cluster.spec.replicas);
+    let waits = |slot: &&Slot| {
+        found
+            .quorum
+            .as_ref()
+            .is_some_and(|quorum| slot.waits_for_room(quorum))
+    };
+    let unavailable = match allows_one {
+        true => 1 + wanted.iter().filter(waits).count() as i32,
+        false => 0,
+    };
+    let budget = serde_json::to_value(build::disruption_budget(cluster, unavailable))?;
     Ok(children::ensure(context, cluster, &budget).await?.err())
 }

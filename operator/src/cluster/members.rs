@@ -64,21 +64,36 @@ pub(super) fn spent<'a>(cluster: &Cluster, found: &'a Found) -> Vec<&'a Slot> {
         return Vec::new();
     };
     let (staying, going) = found.split(pods(cluster, found));
+    // A volume that somebody has brought back may hold records that were given up for lost.
+    let has_left = |slot: &Slot| slot.known.joined && slot.is_retired(quorum);
     let is_empty = |slot: &Slot| {
         slot.broker_if(BrokerState::Unformed)
             .is_some_and(|broker| broker.disk_empty)
             || slot.claim.as_ref().is_some_and(claims::is_vacant)
     };
-    let going = going
-        .iter()
-        .filter(|slot| slot.is_retired(quorum) || is_empty(slot));
+    let going = going.iter().filter(|slot| has_left(slot) || is_empty(slot));
     // These get an empty volume and join again.
     let wanted = staying.iter().take(cluster.spec.replicas as usize);
-    let wanted = wanted.filter(|slot| slot.is_retired(quorum));
+    let wanted = wanted.filter(|slot| has_left(slot));
     going
         .chain(wanted)
         .filter(|slot| !slot.is_claim_terminating())
         .collect()
+}
+
+/// Says so if a slot has the volume of a former broker, which the operator does not delete.
+pub(super) fn returned_volume(slots: &[Slot], found: &Found) -> Option<Verdict> {
+    let quorum = found.quorum.as_ref()?;
+    let slot = slots
+        .iter()
+        .find(|slot| slot.is_retired(quorum) && !slot.known.joined)?;
+    Some(Verdict::Stalled {
+        reason: Reason::StorageLost,
+        message: format!(
+            "the volume of claim {} belongs to a broker that has left the cluster; save what you need of it, then delete the claim",
+            build::claim_name(&slot.name)
+        ),
+    })
 }
 
 /// The steps that are due. They do not depend on each other.

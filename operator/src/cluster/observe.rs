@@ -4,7 +4,7 @@ use headwater_crds::{Reason, Verdict};
 use headwater_proto::internal::v1::BrokerState;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 
-use super::slot::Slot;
+use super::slot::{Node, Slot};
 
 /// Reasons for which a container waits and will wait until somebody changes something.
 const IMAGE_REASONS: [&str; 5] = [
@@ -38,10 +38,21 @@ pub(super) fn obstacle(slot: &Slot) -> Option<Verdict> {
         );
     };
     if slot.is_pod_terminating() {
-        return waits(Reason::BrokerNotReady, format!("pod {name} is stopping"));
+        let message = format!(
+            "pod {name} is stopping; on a node that is lost for good, delete the Node to end that"
+        );
+        return waits(Reason::BrokerNotReady, message);
     }
     if let Some(condition) = slot.unschedulable() {
         let message = condition.message.as_deref().unwrap_or_default();
+        if slot.node == Node::Deleted {
+            let message = format!(
+                "pod {name} has lost its node: {message}. If the volume went with the node, the broker is replaced after \
+                 spec.replaceAfterSeconds, provided that all other brokers and all partitions are available. To replace it \
+                 now, delete its claim and its pod"
+            );
+            return waits(Reason::Unschedulable, message);
+        }
         return waits(
             Reason::Unschedulable,
             format!(

@@ -76,13 +76,28 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
         return evict(pod, "an empty volume".to_owned(), None);
     }
 
-    let mut outdated = running;
-    outdated.retain(|(_, pod)| pod.labels().get(REVISION_LABEL) != Some(newest));
-    if let Some((slot, _)) = outdated
-        .iter()
-        .find(|(slot, _)| slot.is_claim_terminating())
-    {
+    let is_doomed = |slot: &Slot| slot.is_claim_terminating() && slot.node_name().is_some();
+    if let Some((slot, _)) = running.iter().find(|(slot, _)| is_doomed(slot)) {
         return Step::Hold(claim_terminating(&slot.name));
+    }
+
+    let is_updated = |(_, pod): &(&Slot, &Pod)| pod.labels().get(REVISION_LABEL) == Some(newest);
+    let (updated, mut outdated): (Vec<_>, Vec<_>) = running.into_iter().partition(is_updated);
+    let obstacle = |slot: &Slot| observe::obstacle(slot).map(|verdict| verdict.reason());
+    let fails = |slot: &Slot| {
+        matches!(
+            obstacle(slot),
+            Some(Reason::ImagePullFailed | Reason::BrokerFailing | Reason::Unschedulable)
+        )
+    };
+    // The new template may be at fault. A pod that could come back with the old one keeps it.
+    if updated.iter().any(|(slot, _)| fails(slot)) {
+        outdated.retain(|(slot, _)| {
+            !matches!(
+                obstacle(slot),
+                Some(Reason::BrokerNotReady | Reason::BrokerFailing)
+            )
+        });
     }
     let is_live = |slot: &Slot| {
         quorum.is_some_and(|quorum| slot.members(quorum).any(|member| !member.fenced))
@@ -107,9 +122,11 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
         )
     });
     let others_serve = |next: &Slot| {
-        slots
-            .iter()
-            .all(|slot| slot.name == next.name || observe::obstacle(slot).is_none())
+        slots.iter().all(|slot| {
+            slot.name == next.name
+                || slot.waits_for_room(quorum)
+                || observe::obstacle(slot).is_none()
+        })
     };
     match next {
         Some((slot, pod, member)) if others_serve(slot) => {

@@ -46,7 +46,7 @@ async fn release(context: &Context, cluster: &Cluster, slot: &Slot) -> Result<()
         && disk::discard(context, cluster, claim).await?
     {
         let note = format!(
-            "claim {}; the other brokers have all records",
+            "claim {}, which the cluster no longer uses",
             claim.name_any()
         );
         events::normal(context, cluster, "ClaimDeleted", note).await;
@@ -239,13 +239,6 @@ fn refusal(step: &Step<'_>, error: &BrokerError) -> Verdict {
                 ),
             }
         }
-        (Step::Abandon(slot, _), _) if error.is(Refusal::LastCopy) => Verdict::Stalled {
-            reason: Reason::StorageLost,
-            message: format!(
-                "no node reaches the volume of pod {}: {error}. Bring the node back, or delete the claim and the pod",
-                slot.name
-            ),
-        },
         _ => Verdict::error(error),
     }
 }

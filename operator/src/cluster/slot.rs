@@ -103,6 +103,11 @@ impl Slot {
         })
     }
 
+    /// Whether this is a new pod that no node has room for. The cluster does not miss it.
+    pub(super) fn waits_for_room(&self, quorum: &GetMembersResponse) -> bool {
+        self.unschedulable().is_some() && self.members(quorum).next().is_none()
+    }
+
     /// Whether the volume is that of a broker that has left the cluster for good.
     pub(super) fn is_retired(&self, quorum: &GetMembersResponse) -> bool {
         self.storage_id()

@@ -26,6 +26,12 @@ pub(super) fn status(
     let (name, namespace) = (cluster.name_any(), cluster.namespace().unwrap_or_default());
     let pinned = outcome.pinned.as_ref();
     let count = |counts: fn(&&Slot) -> bool| found.slots.iter().filter(counts).count() as i32;
+    // A scale-in unbalances the brokers even if it is cancelled.
+    let is_leaving = found
+        .quorum
+        .iter()
+        .flat_map(|quorum| &quorum.members)
+        .any(|member| member.leaving);
     ClusterStatus {
         observed_generation: generation,
         conditions,
@@ -45,11 +51,15 @@ pub(super) fn status(
         replicas: count(|slot| slot.pod.is_some()),
         ready_replicas: count(|slot| slot.is_ready()),
         selector: Some(build::selector(&name)),
-        brokers: found.slots.iter().filter_map(broker).collect(),
+        brokers: found
+            .slots
+            .iter()
+            .filter_map(|slot| broker(slot, found))
+            .collect(),
         balanced_over: outcome
             .balanced_over
             .clone()
-            .or_else(|| old.balanced_over.clone()),
+            .or_else(|| old.balanced_over.clone().filter(|_| !is_leaving)),
         findings: match &found.findings {
             Some(now) => findings::next(&old.findings, now.clone()),
             None => old.findings.clone(),
@@ -67,12 +77,16 @@ pub(super) fn with_verdict(cluster: &Cluster, verdict: &Verdict) -> ClusterStatu
 }
 
 /// The broker of a slot that has a pod or a claim. What a broker that does not answer said last stays.
-fn broker(slot: &Slot) -> Option<BrokerStatus> {
+fn broker(slot: &Slot, found: &Found) -> Option<BrokerStatus> {
     if slot.pod.is_none() && slot.claim.is_none() {
         return None;
     }
     let mut broker = slot.known.clone();
     broker.pod.clone_from(&slot.name);
+    broker.joined |= found
+        .quorum
+        .as_ref()
+        .is_some_and(|quorum| slot.member(quorum).is_some());
     if let Some(node) = slot.node_name() {
         broker.node = Some(node.clone());
         broker.zone = match &slot.node {

@@ -52,7 +52,7 @@ fn valid(cluster: &Cluster) -> ValidCluster {
 fn children(cluster: &Cluster) -> String {
     let valid = valid(cluster);
     let mut all = build::around_the_pod(cluster, &valid).unwrap();
-    all.push(serde_json::to_value(build::disruption_budget(cluster, true)).unwrap());
+    all.push(serde_json::to_value(build::disruption_budget(cluster, 1)).unwrap());
     let size = &cluster.spec.storage.size.0;
     all.push(serde_json::to_value(build::stateful_set(cluster, &valid, size)).unwrap());
     let texts: Vec<String> = all

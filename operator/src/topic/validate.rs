@@ -82,7 +82,9 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
     let invalid = |message: String| stalled(Reason::InvalidSpec, message);
     let name = TopicName::parse(&topic.full_name(), own)
         .map_err(|error| invalid(format!("spec.topicName: {error}; set another topicName")))?;
-    let brokers = cluster.spec.replicas;
+    // A scale-in may be refused or cancelled.
+    let running = cluster.status.as_ref().map_or(0, |status| status.replicas);
+    let brokers = cluster.spec.replicas.max(running);
     let s = if brokers == 1 { "" } else { "s" };
     if let Some(factor) = spec.replication_factor.filter(|factor| *factor > brokers) {
         return Err(invalid(format!(

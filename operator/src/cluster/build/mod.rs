@@ -153,13 +153,13 @@ fn config_map(cluster: &Cluster, valid: &ValidCluster) -> ConfigMap {
     }
 }
 
-/// Allows the eviction of one broker, or of none. A pod that is not ready may always be evicted.
-pub(super) fn disruption_budget(cluster: &Cluster, allows_one: bool) -> PodDisruptionBudget {
+/// Allows evictions until so many pods are unavailable. A pod that is not ready may always be evicted.
+pub(super) fn disruption_budget(cluster: &Cluster, unavailable: i32) -> PodDisruptionBudget {
     let name = cluster.name_any();
     PodDisruptionBudget {
         metadata: metadata(cluster, &name),
         spec: Some(PodDisruptionBudgetSpec {
-            max_unavailable: Some(IntOrString::Int(allows_one.into())),
+            max_unavailable: Some(IntOrString::Int(unavailable)),
             selector: Some(label_selector(&name)),
             unhealthy_pod_eviction_policy: Some("AlwaysAllow".to_owned()),
             ..PodDisruptionBudgetSpec::default()

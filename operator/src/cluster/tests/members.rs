@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::world::{World, claim_path};
+use super::world::{World, claim_path, pod_path};
 
 /// The Cluster comes to this reason, and keeps its brokers and their claims.
 async fn keeps_everything(world: &mut World, reason: &str) {
@@ -16,8 +16,12 @@ async fn keeps_everything(world: &mut World, reason: &str) {
 async fn a_broken_version_stops_one_broker_and_is_taken_back() {
     let mut world = World::ready(3).await;
     world.change(json!({"version": "broken"}));
-    keeps_everything(&mut world, "BrokerNotReady").await;
+    keeps_everything(&mut world, "ImagePullFailed").await;
     assert!(!world.is_budget_open());
+    // A second container restarts meanwhile.
+    let status = world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"].take();
+    keeps_everything(&mut world, "QuorumLost").await;
+    world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"] = status;
     world.change(json!({"version": null}));
     keeps_everything(&mut world, "Ready").await;
     assert_eq!(world.evicted, ["demo-2", "demo-2"]);
@@ -51,6 +55,7 @@ async fn a_scale_in_is_cancelled_by_the_old_count() {
     world.is_stuck = true;
     world.change(json!({"replicas": 3}));
     assert_eq!(world.settle().await, "Scaling");
+    assert_eq!(world.cluster().status.unwrap().balanced_over, None);
     world.is_stuck = false;
     world.change(json!({"replicas": 4}));
     keeps_everything(&mut world, "Ready").await;
@@ -75,7 +80,8 @@ async fn a_last_copy_is_never_given_up() {
     volume.lose_volume("demo-0");
     keeps_everything(&mut volume, "StorageLost").await;
     node.lose_node("demo-0");
-    keeps_everything(&mut node, "StorageLost").await;
+    node.quorum.partitions_unavailable = 1;
+    keeps_everything(&mut node, "Unschedulable").await;
 }
 
 #[tokio::test]
@@ -104,7 +110,32 @@ async fn without_a_quorum_nothing_is_formed_joined_or_removed() {
 async fn a_pod_whose_claim_was_deleted_is_not_restarted() {
     let mut world = World::ready(3).await;
     world.terminate(&claim_path("demo-2"));
+    keeps_everything(&mut world, "ClaimTerminating").await;
+    assert!(!world.is_budget_open());
     world.change(json!({"version": "9.9.9"}));
     keeps_everything(&mut world, "ClaimTerminating").await;
     assert_eq!(world.evicted, [""; 0]);
+}
+
+#[tokio::test]
+async fn a_volume_that_comes_back_after_its_replacement_is_kept() {
+    let mut world = World::ready(3).await;
+    let old = world.objects[&claim_path("demo-1")].clone();
+    world.lose_volume("demo-1");
+    assert_eq!(world.settle().await, "Ready");
+    world.objects.insert(claim_path("demo-1"), old.clone());
+    keeps_everything(&mut world, "StorageLost").await;
+    assert_eq!(world.objects[&claim_path("demo-1")], old);
+}
+
+#[tokio::test]
+async fn a_new_pod_without_a_node_blocks_neither_drains_nor_restarts() {
+    let mut world = World::ready(3).await;
+    world.nodes = Some(3);
+    world.change(json!({"replicas": 4}));
+    keeps_everything(&mut world, "Unschedulable").await;
+    assert!(world.is_budget_open());
+    world.change(json!({"version": "9.9.9"}));
+    keeps_everything(&mut world, "Unschedulable").await;
+    assert_eq!(world.evicted, ["demo-3", "demo-2", "demo-1", "demo-0"]);
 }

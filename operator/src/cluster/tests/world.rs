@@ -13,8 +13,8 @@ use headwater_proto::internal::v1::GetMembersResponse;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
-pub(super) use self::kubernetes::claim_path;
-use self::kubernetes::{BUDGET, CLUSTER, merge, pod_path};
+use self::kubernetes::{BUDGET, CLUSTER, merge};
+pub(super) use self::kubernetes::{claim_path, pod_path};
 use super::{MINIMAL, cluster, settings};
 use crate::cluster::reconcile_once;
 use crate::context::Context;
@@ -36,6 +36,8 @@ pub(super) struct World {
     pub(super) has_last_copies: bool,
     /// Whether replicas fail to catch up.
     pub(super) is_stuck: bool,
+    /// How many pods find a node, if not all.
+    pub(super) nodes: Option<u64>,
     cluster_id: Option<String>,
     /// Claims whose volumes no node reaches, by UID.
     stranded: BTreeSet<String>,
@@ -91,7 +93,7 @@ impl World {
         merge(&mut self.objects.get_mut(CLUSTER).unwrap()["spec"], spec);
     }
 
-    fn cluster(&self) -> Cluster {
+    pub(super) fn cluster(&self) -> Cluster {
         serde_json::from_value(self.objects[CLUSTER].clone()).unwrap()
     }
 
@@ -141,6 +143,9 @@ impl World {
 
     /// Whether others may evict a broker.
     pub(super) fn is_budget_open(&self) -> bool {
-        self.objects[BUDGET]["spec"]["maxUnavailable"] == 1
+        let pending = self
+            .nodes
+            .map_or(0, |nodes| self.cluster().spec.replicas as u64 - nodes);
+        self.objects[BUDGET]["spec"]["maxUnavailable"] == 1 + pending
     }
 }

@@ -13,7 +13,7 @@ const SET: &str = "/apis/apps/v1/namespaces/headwater/statefulsets/demo";
 const LONG_AGO: &str = "2020-01-01T00:00:00Z";
 const PODS_MAX: u64 = 5;
 
-pub(super) fn pod_path(pod: &str) -> String {
+pub(in crate::cluster) fn pod_path(pod: &str) -> String {
     format!("/api/v1/namespaces/headwater/pods/{pod}")
 }
 
@@ -170,7 +170,12 @@ impl World {
                 "type": "PodScheduled", "status": "False", "lastTransitionTime": LONG_AGO,
                 "message": "2 node(s) didn't match PersistentVolume's node affinity",
             }]);
-        } else if !image.as_str().unwrap().ends_with(":broken") {
+        } else if self.nodes.is_some_and(|nodes| ordinal >= nodes) {
+            pod["status"]["conditions"] = json!([{"type": "PodScheduled", "status": "False"}]);
+        } else if image.as_str().unwrap().ends_with(":broken") {
+            pod["status"]["containerStatuses"] =
+                json!([{"state": {"waiting": {"reason": "ErrImagePull"}}}]);
+        } else {
             let node = json!({"metadata": {"labels": {"topology.kubernetes.io/zone": format!("z{ordinal}")}}});
             self.objects
                 .insert(format!("/api/v1/nodes/node-{ordinal}"), node);
