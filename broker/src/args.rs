@@ -8,29 +8,28 @@ use clap::Parser;
 
 use crate::config::{ConfigError, Layers};
 
-/// The Headwater broker: keeps topics and serves producers and consumers over gRPC.
+/// The Headwater broker: stores topics and serves gRPC and Kafka clients.
 ///
-/// Settings come from the configuration file, from HEADWATER_* variables and from flags; each
-/// overrides the one before it. Every setting has a name such as topics.segment_bytes, which is
-/// HEADWATER_TOPICS_SEGMENT_BYTES among the variables and `--set topics.segment_bytes=...` among
-/// the flags; the common ones have flags of their own. `--print-config` lists all of them.
+/// Flags override HEADWATER_* variables, which override the configuration file. For example,
+/// topics.segment_bytes can be set with HEADWATER_TOPICS_SEGMENT_BYTES or `--set topics.segment_bytes=...`.
+/// `--print-config` lists all settings.
 #[derive(Clone, Debug, Default, Parser)]
 #[command(name = "headwater-broker", version, max_term_width = 100)]
 #[command(after_help = "\
 Examples:
   headwater-broker --data-dir /var/lib/headwater --form   the first start of a new cluster
   headwater-broker --config /etc/headwater/broker.yaml    every later start
-  headwater-broker --config broker.yaml --print-config    what would be used, and why
+  headwater-broker --config broker.yaml --print-config    show the effective settings
 
 Exit status: 0 stopped on request, 1 failed, 2 wrong flags or settings.")]
 pub struct Args {
-    /// Configuration file, in YAML; also by the variable HEADWATER_CONFIG
+    /// YAML configuration file [env: HEADWATER_CONFIG]
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Print the resulting settings, where each comes from and how memory is divided; then exit
+    /// Print the effective settings, their sources and the memory budget, then exit
     #[arg(long)]
     pub print_config: bool,
-    /// Directory with everything this broker stores
+    /// Data directory
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<String>,
     /// Form a new cluster if the data directory belongs to none
@@ -42,19 +41,19 @@ pub struct Args {
     /// Address for metrics and health
     #[arg(long, value_name = "IP:PORT")]
     pub http: Option<String>,
-    /// Address that clients are told to dial
+    /// Address advertised to clients
     #[arg(long, value_name = "HOST:PORT")]
     pub advertised: Option<String>,
-    /// Name for people, in logs and broker lists
+    /// Name shown in logs and broker lists
     #[arg(long, value_name = "NAME")]
     pub node_name: Option<String>,
-    /// Form of a log line: text or json
+    /// Log format: text or json
     #[arg(long, value_name = "FORMAT")]
     pub log_format: Option<String>,
     /// error, warn, info, debug or trace, or directives by module
     #[arg(long, value_name = "LEVEL")]
     pub log_level: Option<String>,
-    /// Any setting by its name; may be given several times
+    /// Set any setting; may be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = key_and_value)]
     pub set: Vec<(String, String)>,
 }

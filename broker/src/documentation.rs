@@ -1,12 +1,19 @@
-//! Tables of the documents that the code is the source of.
+//! Generated tables in `docs/reference`.
+
+mod metrics;
 
 use std::path::Path;
 
-/// Compares the table of a document in `docs` between `<!-- NAME -->` and `<!-- end of NAME -->`. With the variable
+use parking_lot::Mutex;
+
+/// Compares the table of a document in `docs/reference` between `<!-- NAME -->` and `<!-- end of NAME -->`. With the variable
 /// `HEADWATER_BLESS` it is written there.
 pub(crate) fn assert_table(document: &str, name: &str, expected: &str) {
+    // Tests run in parallel, and one document can have several tables.
+    static FILES: Mutex<()> = Mutex::new(());
+    let _files = FILES.lock();
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../docs")
+        .join("../docs/reference")
         .join(document);
     let text = std::fs::read_to_string(&path).unwrap();
     let (begin, end) = (
@@ -21,6 +28,6 @@ pub(crate) fn assert_table(document: &str, name: &str, expected: &str) {
     }
     assert!(
         table == expected,
-        "docs/{document} has another table of {name}; HEADWATER_BLESS=1 writes it"
+        "the table of {name} in docs/reference/{document} is stale; run `cargo xtask docs`"
     );
 }

@@ -53,7 +53,7 @@ pub enum BrokerError {
         nearest: Vec<String>,
     },
     /// The topic that was meant is gone, and another one has its name.
-    #[error("topic {topic} is another one now, with id {id}")]
+    #[error("topic {topic} was deleted and created again, with id {id}")]
     TopicReplaced {
         /// The topic.
         topic: String,
@@ -122,8 +122,8 @@ pub enum BrokerError {
     },
     /// The offset cannot be read.
     #[error(
-        "offset {asked} of topic {topic}, partition {partition} is out of range: readable are \
-         {start} to {end}"
+        "offset {asked} of topic {topic}, partition {partition} is out of range: valid offsets \
+         are {start} to {end}"
     )]
     OffsetOutOfRange {
         /// The topic.
@@ -148,7 +148,7 @@ pub enum BrokerError {
         source: LogError,
     },
     /// A batch is whole and cannot be opened.
-    #[error("a batch of topic {topic}, partition {partition} cannot be opened: {source}")]
+    #[error("a batch of topic {topic}, partition {partition} cannot be decoded: {source}")]
     Unreadable {
         /// The topic.
         topic: String,
@@ -170,16 +170,16 @@ pub enum BrokerError {
         source: TierError,
     },
     /// There is no tier.
-    #[error("this cluster has no tier; set tier.url to have sealed segments in object storage")]
+    #[error("this cluster has no tier; set tier.url to upload sealed segments to object storage")]
     TierNotConfigured,
     /// The metadata has refused a change.
     #[error(transparent)]
     Metadata(#[from] Refused),
     /// No majority of the quorum can be reached.
-    #[error("the brokers that decide on the metadata have no leader at present")]
+    #[error("the metadata quorum has no leader")]
     NoQuorum,
     /// The quorum's leader was lost while it had the command.
-    #[error("the quorum's leader was lost on the way; whether the change was made is not known")]
+    #[error("the quorum lost its leader; the change may or may not be applied")]
     CommandUnknown,
     /// Another broker coordinates the group.
     #[error("the group is coordinated by broker {leader}")]

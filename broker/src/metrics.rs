@@ -1,4 +1,4 @@
-//! Numbers for Prometheus, with the words of the glossary and units in their names.
+//! Numbers for Prometheus, with the terms of `docs/concepts.md` and units in their names.
 //!
 //! [`Metrics`] is a bundle of cheap handles that share their values when cloned. It registers with
 //! a registry that is passed in, so that two brokers in one process do not share numbers.

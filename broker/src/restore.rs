@@ -198,7 +198,7 @@ async fn open(
 ) -> anyhow::Result<Arc<dyn Store>> {
     ensure!(
         !matches!(from, "fs:" | "memory:"),
-        "{from} is within the broker that it belongs to: name the old broker's directory, fs:///OLD/DATA/tier"
+        "{from} is relative to a broker's data directory: name the old broker's directory, fs:///OLD/DATA/tier"
     );
     if let Some(dir) = store::directory(from) {
         // Opening it would make one, and a directory without objects has nothing to restore.

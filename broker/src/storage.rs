@@ -102,7 +102,7 @@ impl Storage {
     /// a kill.
     pub fn give_up(&self, reason: &str) {
         if !self.failed.swap(true, Ordering::SeqCst) {
-            tracing::warn!(reason, "what is under way is given up");
+            tracing::warn!(reason, "abandoning requests in flight");
             self.tell_failure(reason);
         }
     }
@@ -145,7 +145,7 @@ impl Storage {
         } else {
             let share = groups_share(self.limits);
             self.groups_bytes.store(share, Ordering::Relaxed);
-            tracing::info!(free_bytes, "the disk has room again; produce is taken");
+            tracing::info!(free_bytes, "the disk has room again; produce is accepted");
         }
     }
 

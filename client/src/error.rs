@@ -56,7 +56,7 @@ pub enum Error {
     /// The broker's or the tier's copy of these records is damaged and there is no other.
     #[error(
         "{topic}/{partition}: offsets {start_offset} to {end_offset} (exclusive) are damaged {}; \
-         seek behind them, or choose to skip such ranges",
+         seek past them, or choose to skip such ranges",
         place(object.as_deref())
     )]
     DataLoss {
@@ -74,8 +74,8 @@ pub enum Error {
     },
     /// What the broker sent of a partition is damaged.
     #[error(
-        "{topic}/{partition}: what was read from offset {offset} on is damaged: {cause}; read it \
-         again, or seek behind it"
+        "{topic}/{partition}: the batch read at offset {offset} is damaged: {cause}; read it \
+         again, or seek past it"
     )]
     Unreadable {
         /// The topic.
@@ -89,9 +89,9 @@ pub enum Error {
     },
     /// A batch takes more memory than the consumer may use to open it.
     #[error(
-        "{topic}/{partition}: offsets {start_offset} to {end_offset} (exclusive) are one batch that \
-         opens to more than the consumer's decoded_bytes_max of {limit} bytes; raise that, or seek \
-         behind them"
+        "{topic}/{partition}: offsets {start_offset} to {end_offset} (exclusive) are one batch \
+         that decompresses to more than the consumer's decoded_bytes_max of {limit} bytes; raise \
+         that, or seek past them"
     )]
     DecodedTooLarge {
         /// The topic.
@@ -142,8 +142,8 @@ pub enum Error {
     },
     /// Somebody else has taken this producer's name, and it has stopped for good.
     #[error(
-        "the producer name {name} was taken again after this producer had got it, which has \
-         stopped: give each producer a name of its own, then start this one again"
+        "this producer was fenced: another producer took the name {name}; give each producer a \
+         unique name, then restart this one"
     )]
     Fenced {
         /// The name.
@@ -160,7 +160,7 @@ pub enum Error {
         limit_name: &'static str,
     },
     /// There is no such topic.
-    #[error("topic {topic} does not exist; create it, or look for the right name in the list")]
+    #[error("topic {topic} does not exist; create it, or check the name")]
     NoSuchTopic {
         /// What was asked for.
         topic: String,

@@ -448,7 +448,7 @@ async fn a_batch_that_takes_too_much_memory_is_an_error_that_names_limit_and_rem
     assert_eq!(next(&mut consumer).await.expect("it is small"), [0]);
     let error = next(&mut consumer).await.expect_err("it is too large");
     let bounds = "t/0: offsets 1 to 2 (exclusive)";
-    for part in [bounds, "decoded_bytes_max of 64000 bytes", "seek behind"] {
+    for part in [bounds, "decoded_bytes_max of 64000 bytes", "seek past"] {
         assert!(error.to_string().contains(part), "{error}");
     }
     let behind = consumer.seek("t", 0, Position::Offset(2)).await;

@@ -31,6 +31,8 @@ struct Arguments {
 enum Chore {
     /// Makes the committed Rust code and descriptors from the .proto files.
     Codegen,
+    /// Regenerates the references, the benchmark tables and the expected help texts.
+    Docs,
     /// Measures what this machine can do at best, to hold the broker against.
     Floor {
         /// For the program that measures: --help lists the floors.
@@ -56,6 +58,7 @@ enum Chore {
 fn main() -> Result<()> {
     match Arguments::parse().command {
         Chore::Codegen => start(&["--package=headwater-codegen"], &[]),
+        Chore::Docs => docs(),
         Chore::Floor { arguments } => {
             start(&["--release", "--package=headwater-floor"], &arguments)
         }
@@ -65,6 +68,16 @@ fn main() -> Result<()> {
         Chore::Dist(dist) => dist::run(&dist, repository()),
         Chore::Prove(prove) => prove::run(&prove),
     }
+}
+
+/// Runs the tests that compare generated text, and lets them overwrite it.
+fn docs() -> Result<()> {
+    let mut command = cargo();
+    command.args(["test", "--workspace", "--lib", "--bins", "--test=cli"]);
+    command.args(["--", "the_documentation_", "golden::"]);
+    let status = command.env("HEADWATER_BLESS", "1").status()?;
+    ensure!(status.success(), "{command:?} has failed");
+    Ok(())
 }
 
 /// Runs a program that is apart from this one because of the libraries that it needs: `cargo xtask image` does not wait

@@ -1,6 +1,7 @@
 //! Rules of the repository that no compiler checks, each a test: `cargo test -p xtask`.
 
 mod arrows;
+mod documents;
 mod layout;
 mod leftovers;
 mod reasons;

@@ -47,7 +47,7 @@ pub enum NameError {
     Dots,
     /// The name begins with [`RESERVED_PREFIX`].
     #[error(
-        "names that begin with `{RESERVED_PREFIX}` are kept for the cluster itself; choose another"
+        "names that begin with `{RESERVED_PREFIX}` are reserved for the cluster itself; choose another"
     )]
     Reserved,
 }

@@ -93,15 +93,15 @@ use Again::{After, Later, No, Soon};
 
 reasons! {
     InvalidField "INVALID_FIELD" Invalid No,
-        "a field is wrong; the message names it, the limit and the remedy", "";
+        "a field is invalid; the message names the field and its limit", "";
     InvalidRequest "INVALID_REQUEST" Invalid No,
-        "the bytes of the request are not what the API defines", "";
+        "the request cannot be decoded", "";
     RequestTooLarge "REQUEST_TOO_LARGE" Limit No,
-        "the request has more bytes than the broker takes at once", "send less at once";
+        "the request exceeds the broker's size limit", "send smaller requests";
     InvalidName "INVALID_NAME" Invalid No,
         "the name of a topic, group or producer is not allowed", "";
     InvalidBatch "INVALID_BATCH" Invalid No,
-        "the bytes are not one whole RecordBatch v2, or the records do not make one", "";
+        "the batch is not a valid RecordBatch v2", "";
     InvalidConfig "INVALID_CONFIG" Invalid No,
         "a topic's setting is out of its range", "";
     RecordTooLarge "RECORD_TOO_LARGE" Invalid No,
@@ -117,99 +117,99 @@ reasons! {
     TopicNotFound "TOPIC_NOT_FOUND" NotFound No,
         "the topic does not exist; `nearest` suggests names", "";
     TopicReplaced "TOPIC_REPLACED" NotFound No,
-        "the topic was deleted and created again; `topic_id` is the present one",
-        "its offsets begin anew: choose where to start";
+        "the topic was deleted and created again; `topic_id` is the current one",
+        "offsets restart at 0: choose a new start position";
     PartitionNotFound "PARTITION_NOT_FOUND" NotFound No,
         "the topic has fewer partitions", "";
     PartitionOffline "PARTITION_OFFLINE" Unavailable Soon,
         "the partition's log could not be opened; GetHealth says why", "";
     NotLeader "NOT_LEADER" Unavailable Soon,
-        "this broker does not lead the partition; `leader` and `leader_address` name the one that does, if it is known", "";
+        "another broker leads the partition; see `leader` and `leader_address`", "";
     OffsetMismatch "OFFSET_MISMATCH" Conflict No,
         "`expected_offset` is not the next offset; `actual_offset` is", "";
     OrderBroken "ORDER_BROKEN" Conflict After("in a higher window"),
         "an earlier batch of the same window was refused",
-        "resolve the first failure, then go on in a higher window";
+        "resolve the first failure, then continue in a higher window";
     Fenced "FENCED" Precondition No,
         "a newer epoch of the same producer has written", "";
     OutOfOrderSequence "OUT_OF_ORDER_SEQUENCE" Precondition No,
         "a sequence number was skipped, or repeated beyond the window of 16 batches", "";
     SequenceReused "SEQUENCE_REUSED" Precondition No,
-        "the same sequence number came with other records", "";
+        "a sequence number was reused for different records", "";
     UnknownProducer "UNKNOWN_PRODUCER" Precondition No,
         "the partition has no state of this producer and the sequence is not 0", "";
     TooManyProducers "TOO_MANY_PRODUCERS" Limit Later,
-        "too many producers were active in the partition lately", "";
+        "the partition has too many active producers", "";
     TooManyUnacked "TOO_MANY_UNACKED" Limit Soon,
         "one producer has more than 16 unacknowledged batches in the partition", "";
     CreditExceeded "CREDIT_EXCEEDED" Limit After("on a new stream"),
         "a produce stream sent more than its credit; the stream ends", "";
     NotEnoughReplicas "NOT_ENOUGH_REPLICAS" Unavailable Soon,
-        "fewer replicas are in sync than the topic demands", "";
+        "fewer replicas are in sync than the topic requires", "";
     TopicExists "TOPIC_EXISTS" AlreadyExists No,
         "a topic of that name exists", "";
     TopicNameCollides "TOPIC_NAME_COLLIDES" Precondition No,
-        "a Kafka client could not tell the name from another topic's", "";
+        "two topics would have the same Kafka name", "";
     TopicIdUsed "TOPIC_ID_USED" Conflict After("with a new id"),
-        "the id is, or was, another topic's", "";
+        "another topic has or had this id", "";
     PartitionsShrink "PARTITIONS_SHRINK" Precondition No,
         "a topic cannot have fewer partitions than before", "";
     RevisionMismatch "REVISION_MISMATCH" Conflict After("after a refresh"),
-        "somebody else has changed it; read it again", "";
+        "the object was modified concurrently", "";
     LimitExceeded "LIMIT_EXCEEDED" Limit No,
-        "a limit of the cluster is reached; the message names it and the remedy", "";
+        "a cluster limit is reached; the message names it", "";
     NotEnoughBrokers "NOT_ENOUGH_BROKERS" Precondition No,
         "the topic asks for more replicas than there are brokers", "";
     LastCopy "LAST_COPY" Precondition No,
         "a broker that is down has the last complete copy of a partition", "";
     StorageFull "STORAGE_FULL" Limit Later,
         "free space is below the low water mark",
-        "delete records or topics, shorten retention, or grow the volume; GetHealth says what waits for the tier";
+        "delete records or topics, shorten retention, or grow the volume; GetHealth reports the upload backlog";
     StorageFailed "STORAGE_FAILED" Unavailable After("after a restart"),
         "a write or sync failed; the broker stops", "";
     OutcomeUnknown "OUTCOME_UNKNOWN" Unknown After("only with a producer id"),
-        "the batch was written, but whether it is kept is not known", "";
+        "the batch may or may not be stored", "";
     OffsetOutOfRange "OFFSET_OUT_OF_RANGE" OutOfRange No,
         "the offset cannot be read; `log_start_offset` and `high_watermark` are the bounds", "";
     DataLoss "DATA_LOSS" DataLoss No,
         "exactly `from_offset` to `to_offset` cannot be read",
-        "the rest of the partition can be read; go on after the range";
+        "the rest of the partition can be read; resume after the range";
     ReadFailed "READ_FAILED" Unavailable No,
-        "the disk gave an error", "";
+        "the disk returned an error", "";
     FencedLeaderEpoch "FENCED_LEADER_EPOCH" Precondition After("after a refresh"),
-        "the reader knows an older leadership",
-        "the reader's metadata is old; refresh it";
+        "the consumer's leader epoch is older than the broker's",
+        "refresh the consumer's metadata";
     UnknownLeaderEpoch "UNKNOWN_LEADER_EPOCH" Precondition After("after a refresh"),
-        "the reader knows a newer leadership",
-        "this broker has not heard of that leadership yet";
+        "the consumer's leader epoch is newer than the broker's",
+        "this broker has not seen that leader epoch yet; retry";
     TierUnavailable "TIER_UNAVAILABLE" Unavailable Soon,
-        "the records are in the tier alone, and its store does not answer",
-        "records on the broker's disk can be read all the same; try again";
+        "the records are only in the object store, which is unavailable",
+        "records on the broker's disk are still readable; try again";
     TierManifestDamaged "TIER_MANIFEST_DAMAGED" DataLoss No,
-        "the tier's list of a partition's objects is lost; `object` names it",
+        "a manifest is missing or damaged; `object` names it",
         "restore the object from a copy, or delete the records below the local start";
     TierNotConfigured "TIER_NOT_CONFIGURED" Precondition No,
-        "the cluster has no tier; the broker's setting `tier.url` names one", "";
+        "`tier.url` is not set", "";
     NotCoordinator "NOT_COORDINATOR" Unavailable Soon,
-        "another broker coordinates the group, or this one is still reading its records; `leader` and `leader_address` name the other one", "";
+        "the coordinator is another broker (`leader`, `leader_address`) or is still loading", "";
     GroupNotFound "GROUP_NOT_FOUND" NotFound No,
-        "there is no such group, or it was deleted some time after its last commit", "";
+        "the group does not exist or has expired", "";
     GroupNotEmpty "GROUP_NOT_EMPTY" Precondition After("once its members have left"),
-        "only the members of a group may change it", "";
+        "the group has active members", "";
     TopicSubscribed "TOPIC_SUBSCRIBED" Precondition After("once its members have left"),
         "members of the group read the topic", "";
     UnknownMember "UNKNOWN_MEMBER" Precondition After("after joining again"),
-        "the member has left the group, or was silent or busy for too long", "";
+        "the member left the group or timed out", "";
     MemberReplaced "MEMBER_REPLACED" Precondition No,
-        "the member has joined again on another stream, or another one has taken over its static name", "";
+        "another stream has joined with this member's id or static name", "";
     GroupProtocolMismatch "GROUP_PROTOCOL_MISMATCH" Precondition After("once its members have left"),
-        "the members of the group divide partitions in a way that this one does not know", "";
+        "the group's members use another protocol or assignor", "";
     RebalanceInProgress "REBALANCE_IN_PROGRESS" Precondition After("after joining again"),
-        "the members of a Kafka client's group are asked to join again", "";
+        "the Kafka group is rebalancing", "";
     StaleGeneration "STALE_GENERATION" Precondition After("after joining again"),
-        "the members of a Kafka client's group have met again without this one", "";
+        "the Kafka group rebalanced without this member", "";
     StaleAssignment "STALE_ASSIGNMENT" Precondition No,
-        "others had the partition since the member read it", "";
+        "the partition was reassigned after the member read it", "";
     NotAssigned "NOT_ASSIGNED" Precondition No,
         "the partition is not assigned to the member", "";
     Draining "DRAINING" Unavailable Soon,
@@ -225,13 +225,13 @@ reasons! {
     BrokerNotFound "BROKER_NOT_FOUND" NotFound No,
         "no broker has that id", "";
     BrokerRetired "BROKER_RETIRED" Precondition No,
-        "the data directory was a broker that has left the cluster for good", "";
+        "the data directory belongs to a decommissioned broker", "";
     BrokerEpochStale "BROKER_EPOCH_STALE" Conflict No,
         "the broker has registered again since", "";
     BrokerTooOld "BROKER_TOO_OLD" Precondition After("after an upgrade"),
         "the broker's program is older than the cluster's feature level", "";
     FeatureLevelTooLow "FEATURE_LEVEL_TOO_LOW" Precondition After("after an upgrade"),
-        "the cluster's feature level does not have this yet", "";
+        "the request needs a higher feature level", "";
     FeatureLevelUnknown "FEATURE_LEVEL_UNKNOWN" Precondition After("after an upgrade"),
         "not every broker knows the feature level", "";
     NodeNameTaken "NODE_NAME_TAKEN" Precondition No,
@@ -241,16 +241,16 @@ reasons! {
     NotRestoredFrom "NOT_RESTORED_FROM" Precondition No,
         "the cluster was not restored from the one that is named", "";
     QuorumLost "QUORUM_LOST" Unavailable Soon,
-        "the brokers that decide on the metadata have no leader; records can be written and read all the same",
-        "bring the brokers back that are down: more than half of those that vote are needed";
-    ChangeUnknown "CHANGE_UNKNOWN" Unknown After("after a look at what is there"),
-        "the quorum's leader was lost while it had the change", "";
+        "the metadata quorum has no leader",
+        "restart the brokers that are down: the quorum needs a majority of its voters";
+    ChangeUnknown "CHANGE_UNKNOWN" Unknown After("after checking the result"),
+        "the quorum lost its leader; the change may or may not be applied", "";
     SecretWrong "SECRET_WRONG" Unauthenticated No,
         "internal listener: the call does not carry the cluster's secret", "";
     RoleUnknown "ROLE_UNKNOWN" Unauthenticated No,
         "internal listener: `headwater-role` is missing or unknown", "";
     NotServing "NOT_SERVING" Unavailable Soon,
-        "internal listener: the broker is not formed, or opens its log", "";
+        "internal listener: the broker is not formed, or is still starting", "";
     WrongStorage "WRONG_STORAGE" Precondition No,
         "internal listener: `FormCluster` names another data directory", "";
     DiskNotEmpty "DISK_NOT_EMPTY" Precondition No,

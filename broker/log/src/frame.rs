@@ -11,13 +11,13 @@ const VERSION: u32 = 1;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
     /// There are fewer bytes than any frame has.
-    #[error("{got} bytes are no frame")]
+    #[error("{got} bytes are too short for a frame")]
     NoFrame {
         /// So many.
         got: usize,
     },
     /// It is the frame of something else.
-    #[error("the magic is another")]
+    #[error("the magic number is wrong")]
     Magic,
     /// It was written by a newer release.
     #[error("version {got} is not known; {VERSION} is: use a newer release")]
@@ -34,7 +34,7 @@ pub enum FrameError {
         expected: u32,
     },
     /// A byte is another than was written.
-    #[error("the checksum does not fit")]
+    #[error("the checksum does not match")]
     Checksum,
 }
 

@@ -1,10 +1,11 @@
-//! The tables of settings in docs/configuration.md.
+//! The tables of settings in docs/reference/configuration.md.
 
 use std::fmt::Write as _;
 
 use headwater_settings::TOPIC_SETTINGS;
 
 use super::keys::{KEYS, Key};
+use crate::documentation::assert_table;
 
 #[test]
 fn the_documentation_lists_every_setting() {
@@ -23,7 +24,7 @@ fn the_documentation_lists_every_setting() {
             "| `{name}` | `{default}` | {values}{auto} | {help} |"
         );
     }
-    check("settings", &table);
+    assert_table("configuration.md", "settings", &table);
 }
 
 #[test]
@@ -38,16 +39,5 @@ fn the_documentation_has_every_name_of_a_topics_setting() {
         let (name, flag, field) = (setting.name, setting.flags[0], setting.field);
         let _ = writeln!(table, "| `{name}` | {key} | `--{flag}` | `{field}` |");
     }
-    check("settings of a topic", &table);
-}
-
-fn check(name: &str, table: &str) {
-    let documented = include_str!("../../../docs/configuration.md");
-    let (begin, end) = (
-        format!("<!-- {name} -->\n"),
-        format!("<!-- end of {name} -->"),
-    );
-    let (_, rest) = documented.split_once(&begin).unwrap();
-    let (found, _) = rest.split_once(&end).unwrap();
-    assert_eq!(found, table, "put this table behind {begin}{table}");
+    assert_table("configuration.md", "settings of a topic", &table);
 }

@@ -75,7 +75,7 @@ pub enum ConfigError {
         problem: String,
     },
     /// The memory of this machine cannot be told.
-    #[error("cannot tell this machine's memory: {0}; is /proc mounted?")]
+    #[error("cannot determine this machine's memory: {0}; is /proc mounted?")]
     MachineMemory(std::io::Error),
     /// The memory limit is too small for the other settings.
     #[error(transparent)]

@@ -57,168 +57,159 @@ const UP_TO_TOPICS: &[Key] = &[
         name: "data_dir",
         default: "./data",
         form: None,
-        help: "Directory with everything this broker stores. One broker, one directory.",
+        help: "Data directory. Each broker needs its own.",
     },
     Key {
         name: "form",
         default: "false",
         form: Some(Form::Switch),
-        help: "Form a new cluster if the data directory belongs to none. Without it an empty \
-               directory is refused, so that a lost volume never comes up as a new, empty cluster.",
+        help: "Create a new cluster if the data directory is empty.",
     },
     Key {
         name: "join",
         default: "none",
         form: None,
-        help: "Internal addresses of brokers of the cluster that an empty data directory is to join, as \
-               host:port, separated by commas. Needs internal.secret_file, the same file on every broker.",
+        help: "Internal addresses (host:port, comma-separated) of the cluster to join if the data \
+               directory is empty. Needs internal.secret_file.",
     },
     Key {
         name: "node_name",
         default: "auto",
         form: None,
-        help: "Name for people, in logs and broker lists; never identity. auto: the host's name.",
+        help: "Name shown in logs and broker lists. auto: the host name.",
     },
     Key {
         name: "rack",
         default: "none",
         form: None,
-        help: "What this broker shares with others that fail together with it, such as a rack or a zone. \
-               The replicas of a partition are spread over racks.",
+        help: "Rack or zone of this broker. Replicas are spread across racks.",
     },
     Key {
         name: "default_namespace",
         default: "default",
         form: None,
-        help: "Namespace of a topic name that has none.",
+        help: "Namespace for topic names without one.",
     },
     Key {
         name: "shutdown_grace",
         default: "30s",
         form: Some(Form::Time(0, HOUR)),
-        help: "How long a graceful stop may take before connections are cut.",
+        help: "Time allowed for a graceful shutdown.",
     },
     Key {
         name: "shutdown_delay",
         default: "0s",
         form: Some(Form::Time(0, HOUR)),
-        help: "How long a broker that was told to stop goes on serving, no longer ready, so that \
-               whoever routes clients to it can notice.",
+        help: "Time that a stopping broker keeps serving while it reports not ready.",
     },
     Key {
         name: "listen.client",
         default: "0.0.0.0:7650",
         form: None,
-        help: "Address for gRPC clients, as IP:port. Port 0 takes a free one.",
+        help: "IP:port for gRPC clients. Port 0 picks a free port.",
     },
     Key {
         name: "listen.internal",
         default: "0.0.0.0:7651",
         form: None,
-        help: "Address for other brokers and the operator, as IP:port. Port 0 takes a free one. Only listened on \
-               with internal.secret_file.",
+        help: "IP:port for other brokers and the operator. Needs internal.secret_file.",
     },
     Key {
         name: "listen.http",
         default: "0.0.0.0:7680",
         form: None,
-        help: "Address for metrics and health, as IP:port. Port 0 takes a free one.",
+        help: "IP:port for metrics and health checks.",
     },
     Key {
         name: "listen.advertised",
         default: "auto",
         form: None,
-        help: "host:port that clients are told to dial. auto: the address of listen.client, or \
-               localhost if that is 0.0.0.0.",
+        help: "host:port advertised to clients. auto: listen.client, with localhost for 0.0.0.0.",
     },
     Key {
         name: "listen.kafka",
         default: "auto",
         form: None,
-        help: "Address for Kafka clients, as IP:port. auto: port 9092 beside listen.client, if that \
-               has port 7650 and nobody else listens there. none: Kafka's protocol is not spoken.",
+        help: "IP:port for Kafka clients, or none. auto: port 9092, if it is free and \
+               listen.client has port 7650.",
     },
     Key {
         name: "listen.kafka_advertised",
         default: "auto",
         form: None,
-        help: "host:port that Kafka clients are told to dial. auto: over loopback the loopback \
-               address, else the host of listen.advertised, or the address that the client has \
-               dialled. Behind a mapped port it has to be set.",
+        help: "host:port advertised to Kafka clients. Set it behind a mapped port. auto: loopback \
+               for loopback clients, else the host of listen.advertised, else the address that \
+               the client dialled.",
     },
     Key {
         name: "listen.kafka_brokers",
         default: "auto",
         form: Some(Form::Choice(&["all", "one"])),
-        help: "Which brokers Kafka clients are told of. all: every broker, and they connect to the leaders. one: the \
-               address by which they came alone, and this broker hands on what others lead. auto: one for clients that \
-               come over loopback to a broker with another address, as kubectl port-forward does, else all.",
+        help: "Brokers advertised to Kafka clients. one: only this broker, which forwards \
+               requests. auto: one for port-forwarded loopback clients, else all.",
     },
     Key {
         name: "internal.secret_file",
         default: "none",
         form: None,
-        help: "File with the secret that callers of the internal listener must show: 64 \
-               hexadecimal digits. none: there is no internal listener. With one, a broker whose \
-               directory belongs to no cluster waits there to be told which to form.",
+        help: "File with the secret that all brokers share: 64 hexadecimal digits. Enables the \
+               internal listener.",
     },
     Key {
         name: "storage.shards",
         default: "auto",
         form: Some(Form::Count(1, SHARDS_MAX as u64)),
-        help: "Threads that own partitions and sync their files. auto: one per core.",
+        help: "Storage threads. auto: one per core.",
     },
     Key {
         name: "storage.open_files_max",
         default: "1024",
         form: Some(Form::Count(16, 1_000_000)),
-        help: "Segment files open at once; idle ones are closed.",
+        help: "Maximum open segment files.",
     },
     Key {
         name: "storage.background_sync_interval",
         default: "10s",
         form: Some(Form::Time(10, HOUR)),
-        help: "A partition of durability replicated is synced at most this long after its first \
-               unsynced byte.",
+        help: "Maximum time until a write with durability replicated is fsynced.",
     },
     Key {
         name: "storage.retention_check_interval",
         default: "1m",
         form: Some(Form::Time(100, 24 * HOUR)),
-        help: "How often every partition is checked for records past their retention.",
+        help: "Interval between retention checks.",
     },
     Key {
         name: "disk_guard.reserve_bytes",
         default: "auto",
         form: Some(Form::Size(0, TIB)),
-        help: "Size of a file that keeps room for metadata, groups and deletes on a full disk; 0 keeps \
-               none. auto: an eighth of the disk, 64MiB at most.",
+        help: "Space reserved for metadata, groups and deletions on a full disk. auto: an eighth \
+               of the disk, at most 64MiB.",
     },
     Key {
         name: "disk_guard.low_water_bytes",
         default: "auto",
         form: Some(Form::Size(0, 1024 * TIB)),
-        help: "With less free space than this, produce is refused with STORAGE_FULL. auto: an eighth \
-               of the disk, 256MiB at most.",
+        help: "Free space below which produce fails with STORAGE_FULL. auto: an eighth of the \
+               disk, at most 256MiB.",
     },
     Key {
         name: "disk_guard.high_water_bytes",
         default: "auto",
         form: Some(Form::Size(0, 1024 * TIB)),
-        help: "Produce is accepted again once this much is free. Above low_water_bytes. auto: twice \
-               that.",
+        help: "Free space at which produce resumes. auto: twice low_water_bytes.",
     },
     Key {
         name: "topics.partitions",
         default: "1",
         form: Some(Form::Count(1, TOPIC_PARTITIONS_MAX as u64)),
-        help: "Partitions of a topic that is created without a count.",
+        help: "Default partition count.",
     },
     Key {
         name: "topics.auto_create",
         default: "false",
         form: Some(Form::Switch),
-        help: "Create a topic that does not exist when a Kafka client asks for it and wants that.",
+        help: "Let Kafka clients create topics on first use.",
     },
 ];
 
@@ -227,124 +218,117 @@ const BEHIND_TOPICS: &[Key] = &[
         name: "tier.url",
         default: "none",
         form: None,
-        help: "Object storage for sealed segments: s3://bucket/prefix, gcs://bucket/prefix, \
-               azblob://container/prefix (all with ?endpoint=, s3 with &region=), \
-               fs:///directory, or fs: for the directory tier in the data directory. none: \
-               everything stays on the disk.",
+        help: "Object store for sealed segments: s3://bucket/prefix, gcs://bucket/prefix, \
+               azblob://container/prefix, fs:///directory, or fs: (inside the data directory).",
     },
     Key {
         name: "tier.credentials_dir",
         default: "none",
         form: None,
-        help: "Directory with the credentials of tier.url as files, read again when they change: \
-               access_key_id and secret_access_key (s3), credential.json (gcs), account_name and \
-               account_key (azblob). none: the environment, or what the cloud gives its machines.",
+        help: "Directory with credential files for tier.url, reloaded when they change. none: use \
+               the environment or the machine's role.",
     },
     Key {
         name: "tier.upload_concurrency",
         default: "2",
         form: Some(Form::Count(1, 64)),
-        help: "Segments that are uploaded at once. Each takes 16 MiB of memory.",
+        help: "Concurrent segment uploads. Each uses 16 MiB of memory.",
     },
     Key {
         name: "tier.cache_bytes",
         default: "16MiB",
         form: Some(Form::Size(4 * MIB, TIB)),
-        help: "Memory for what is read from the tier.",
+        help: "Size of the read cache for the tier.",
     },
     Key {
         name: "tier.commit_interval",
         default: "1s",
         form: Some(Form::Time(250, HOUR)),
-        help: "Uploaded segments become part of the tier this often, all partitions together.",
+        help: "Interval between commits of uploaded segments.",
     },
     Key {
         name: "tier.gc_grace",
         default: "1h",
         form: Some(Form::Time(MINUTE, TIME_MS_MAX)),
-        help: "An object that nothing names any more is deleted after this time, by the store's \
-               own clock.",
+        help: "Minimum age of an unreferenced object before it is deleted.",
     },
     Key {
         name: "tier.gc_interval",
         default: "6h",
         form: Some(Form::Time(MINUTE, TIME_MS_MAX)),
-        help: "How often each partition's objects are listed to find those that nothing names.",
+        help: "Interval between scans for unreferenced objects.",
     },
     Key {
         name: "tier.snapshot_interval",
         default: "1m",
         form: Some(Form::Time(SECOND, TIME_MS_MAX)),
-        help: "Changed metadata is written to the tier at most this often, for a restore; changed topics within a second.",
+        help: "Minimum interval between metadata snapshots. Topic changes are uploaded within a second.",
     },
     Key {
         name: "groups.offsets_retention",
         default: "7d",
         form: Some(Form::Time(MINUTE, TIME_MS_MAX)),
-        help: "A consumer group is deleted with its offsets this long after its last member or commit.",
+        help: "Time until an empty, inactive group is deleted with its offsets.",
     },
     Key {
         name: "groups.first_rebalance_delay",
         default: "3s",
         form: Some(Form::Time(0, HOUR)),
-        help: "How long the first members of a Kafka client's group wait for others, so that not each of them has the \
-               partitions divided anew.",
+        help: "Time that a new Kafka group waits for more members before its first rebalance.",
     },
     Key {
         name: "limits.connections_max",
         default: "2000",
         form: Some(Form::Count(1, 1_000_000)),
-        help: "Client connections at once; more are closed as they come.",
+        help: "Maximum client connections.",
     },
     Key {
         name: "limits.streams_per_connection_max",
         default: "1024",
         form: Some(Form::Count(1, 100_000)),
-        help: "Calls and streams at once on one connection.",
+        help: "Maximum concurrent calls per connection.",
     },
     Key {
         name: "limits.fetch_wait_max",
         default: "30s",
         form: Some(Form::Time(0, HOUR)),
-        help: "The longest a fetch waits for records, whatever it asks for.",
+        help: "Maximum time that a fetch waits for records.",
     },
     Key {
         name: "limits.fetch_bytes_max",
         default: "16MiB",
         form: Some(Form::Size(KIB, GIB)),
-        help: "The most bytes one fetch answers with, whatever it asks for; one batch may be \
-               larger.",
+        help: "Maximum size of a fetch response. A single batch may exceed it.",
     },
     Key {
         name: "limits.produce_stream_credit_bytes",
         default: "8MiB",
         form: Some(Form::Size(KIB, GIB)),
-        help: "Bytes that one produce stream may have sent and not seen acknowledged.",
+        help: "Maximum unacknowledged bytes per produce stream.",
     },
     Key {
         name: "limits.subscribe_buffer_bytes",
         default: "4MiB",
         form: Some(Form::Size(KIB, GIB)),
-        help: "Bytes that one subscription may be sent ahead of what it has taken.",
+        help: "Maximum buffered bytes per subscription.",
     },
     Key {
         name: "limits.partitions_max",
         default: "10000",
         form: Some(Form::Count(1, BROKER_PARTITIONS_MAX as u64)),
-        help: "Partitions on this broker, over all topics.",
+        help: "Maximum partitions on this broker.",
     },
     Key {
         name: "memory.limit_bytes",
         default: "auto",
         form: Some(Form::Size(MIB, 1024 * TIB)),
-        help: "Memory to divide. auto: the limit of the control group, or half of the machine's \
-               memory if there is none.",
+        help: "Memory budget. auto: the cgroup limit, else half of the machine's memory.",
     },
     Key {
         name: "log.format",
         default: "text",
         form: Some(Form::Choice(&["text", "json"])),
-        help: "Form of a line on standard error.",
+        help: "Format of the log on standard error.",
     },
     Key {
         name: "log.level",

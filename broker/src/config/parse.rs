@@ -103,7 +103,7 @@ impl Settings {
                 kafka_brokers: reader.unless_auto("listen.kafka_brokers", |text| match text {
                     "all" => Ok(KafkaBrokers::All),
                     "one" => Ok(KafkaBrokers::One),
-                    _ => Err("is none of all, one and auto".to_owned()),
+                    _ => Err("must be all, one or auto".to_owned()),
                 })?,
             },
             internal_secret_file: reader.text("internal.secret_file", |path| {

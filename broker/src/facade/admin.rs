@@ -133,8 +133,8 @@ impl Broker {
             return Ok(());
         }
         let message = format!(
-            "{added} more than the {present} there are would pass this broker's limit of {max}; \
-             delete topics, or raise limits.partitions_max"
+            "{added} new and {present} existing partitions would exceed this broker's limit of \
+             {max}; delete topics, or raise limits.partitions_max"
         );
         Err(BrokerError::invalid("topic.partitions", message))
     }

@@ -80,7 +80,7 @@ impl Broker {
     pub fn retired(&self) -> Option<String> {
         let own = self.identity.broker_id;
         let is_retired = self.image().broker(own).is_none();
-        is_retired.then(|| format!("broker {own} has left the cluster for good"))
+        is_retired.then(|| format!("broker {own} was decommissioned"))
     }
 
     fn storage_full(&self, data_dir: String) -> Finding {
@@ -110,16 +110,17 @@ impl Broker {
         let mut findings = Vec::new();
         if let Some(by) = &facts.fenced_by {
             let message = format!(
-                "cluster {by} has adopted this cluster's objects; nothing is uploaded or deleted here any more"
+                "cluster {by} has adopted this cluster's objects; this broker has stopped uploading and deleting"
             );
             findings.push(of_tier(Reason::TierFenced, message));
         }
         if facts.superseded {
-            let message = "another process of this cluster has taken its objects over; nothing is uploaded or \
-                           deleted here any more";
+            let message = "another process of this cluster has taken its objects over; this \
+                           broker has stopped uploading and deleting";
             let remedy = format!(
-                "{}. If this one is to go on, stop the other one and start this one anew; should it say so again, \
-                 delete all below {cluster}/owner/ and {cluster}/metadata/ in the tier before",
+                "{}. To keep this broker instead, stop the other one and restart this one. If the \
+                 finding returns, delete {cluster}/owner/ and {cluster}/metadata/ in the tier and \
+                 restart again",
                 Reason::TierSuperseded.remedy()
             );
             let superseded = of_tier(Reason::TierSuperseded, message.to_owned());
@@ -129,8 +130,9 @@ impl Broker {
             let since = hold.since_ms.map(moment);
             let since = since.map_or_else(String::new, |since| format!(" since {since}"));
             let message = format!(
-                "cluster {} was restored from this one's objects and holds them{since}: nothing is deleted from the \
-                 tier, so it grows by what retention and deleted topics leave, {} objects by now",
+                "cluster {} was restored from this one's objects and holds them{since}: nothing \
+                 is deleted from the tier, so objects of expired records and deleted topics stay, \
+                 {} objects so far",
                 hold.holder, facts.garbage_objects
             );
             let remedy = format!(
@@ -156,7 +158,7 @@ impl Broker {
             && since(oldest) >= tier.settings.backlog_tolerated
         {
             let message = format!(
-                "{} sealed segments, {} MiB, wait for their upload, the oldest for {} min",
+                "{} sealed segments, {} MiB, are waiting for upload, the oldest for {} min",
                 facts.backlog_segments,
                 facts.backlog_bytes >> 20,
                 since(oldest).as_secs() / 60
@@ -173,7 +175,7 @@ impl Broker {
             findings.push(Finding::new(
                 Reason::TierUploadBlocked,
                 format!("{name}/{}", key.index),
-                format!("the tier cannot go on with this partition: {}", why.reason),
+                format!("uploads of this partition are blocked: {}", why.reason),
             ));
         }
         findings
@@ -185,7 +187,7 @@ impl Broker {
         let cluster = image.topic_defaults()?;
         let is_same = cluster.partitions == own.partitions
             && cluster.config.effective(&own.effective()) == own.effective();
-        let message = "another broker has set other defaults for topics, and they count";
+        let message = "the cluster uses the topic defaults of another broker";
         (!is_same).then(|| {
             let node_name = self.settings.node_name.clone();
             Finding::new(Reason::TopicDefaultsDiffer, node_name, message)
@@ -207,7 +209,10 @@ impl Broker {
         });
         let large = sizes.filter(|(_, bytes)| *bytes > COMPACT_BYTES_TOLERATED);
         let finding = |(topic, bytes): (&Topic, u64)| {
-            let message = format!("it takes {} GiB, and its old records stay", bytes / GIB);
+            let message = format!(
+                "the topic uses {} GiB, and its old records are not removed",
+                bytes / GIB
+            );
             Finding::new(Reason::TopicNotCompacted, topic.name.to_string(), message)
         };
         large.map(finding).collect()
@@ -235,7 +240,7 @@ impl Broker {
         Some(Finding::new(
             Reason::TierNotConfigured,
             tiered.name.to_string(),
-            "records of this and maybe of other topics are in a tier, and tier.url is not set: they cannot be read, and \
+            "this topic has records in a tier, but tier.url is not set: they cannot be read, and \
              retention waits",
         ))
     }

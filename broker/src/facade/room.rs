@@ -17,11 +17,11 @@ pub(super) fn remedy(tier: Option<TierRoom>) -> String {
     match tier {
         None | Some(TierRoom::Elsewhere { backlog_bytes: 0 }) => remedy.to_owned(),
         Some(TierRoom::Shared) => format!(
-            "{remedy}; the tier is on this disk, so what is deleted makes room after tier.gc_grace"
+            "{remedy}; the tier is on this disk, so deletions free space only after tier.gc_grace"
         ),
         Some(TierRoom::Elsewhere { backlog_bytes }) => format!(
-            "{} MiB wait for the tier and leave the disk by themselves once they are there; TIER_UNAVAILABLE, or another \
-             finding of the tier, says what holds them up. Else {remedy}",
+            "{} MiB wait for the tier and are freed after upload; see TIER_UNAVAILABLE or another \
+             tier finding for the cause. Otherwise {remedy}",
             backlog_bytes.div_ceil(1 << 20)
         ),
     }

@@ -138,7 +138,7 @@ impl Broker {
                 (
                     None,
                     Some(format!(
-                        "the store has not given the manifest within {seconds} s"
+                        "the store did not return the manifest within {seconds} s"
                     )),
                 )
             }

@@ -104,7 +104,7 @@ async fn run(
                 error
             }
         };
-        tracing::info!(%leader, error = %ended, "nothing is handed on to this broker at present");
+        tracing::info!(%leader, error = %ended, "cannot forward requests to this broker");
     }
 }
 

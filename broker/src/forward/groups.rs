@@ -74,7 +74,7 @@ impl Forwarding {
             Ok(answer) => serde_json::from_slice(&answer.into_inner().answer)
                 .unwrap_or(Err(Refusal::NotCoordinator)),
             Err(status) => {
-                tracing::info!(%broker, %status, "the coordinator of a group cannot be asked");
+                tracing::info!(%broker, %status, "cannot reach the group's coordinator");
                 Err(Refusal::NotCoordinator)
             }
         }

@@ -61,7 +61,7 @@ impl ForwardServer {
             let requests = Receiving::new(body, REQUEST_BYTES_MAX);
             let mut streams = Streams::default();
             if let Err(status) = self.read(requests, &mut streams, replies).await {
-                tracing::info!(%status, "a broker hands nothing on any more");
+                tracing::info!(%status, "a broker's forwarding stream has ended");
             }
             for (stream, keys) in streams.0.into_values() {
                 self.broker.close_stream(stream, keys);
@@ -163,7 +163,7 @@ fn read_terms(request: &v1::AppendRequest) -> Result<(PartitionKey, Terms), Stat
 }
 
 fn not_said(error: impl std::fmt::Display) -> Status {
-    let message = format!("it is not what a broker says: {error}");
+    let message = format!("malformed message from a broker: {error}");
     refused(Reason::InvalidRequest, message)
 }
 

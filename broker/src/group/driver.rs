@@ -255,7 +255,7 @@ impl Turns {
         let handle = self.partition.handle.clone();
         tokio::spawn(async move {
             if let Err(refusal) = handle.delete_records(Some(start)).await {
-                tracing::warn!(%refusal, "older records of groups stay");
+                tracing::warn!(%refusal, "cannot delete old group records");
             }
         });
     }

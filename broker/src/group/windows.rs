@@ -115,8 +115,7 @@ impl Group {
         let minutes = GROUP_WINDOW.as_secs() / 60;
         let assignments = look.epoch.0 - self.epoch_before.0;
         if assignments > GROUP_ASSIGNMENTS_PER_WINDOW_MAX {
-            let message =
-                format!("its partitions were divided {assignments} times in {minutes} minutes");
+            let message = format!("the group rebalanced {assignments} times in {minutes} minutes");
             return Some(Finding::new(
                 FindingReason::GroupRestless,
                 key.as_str(),
@@ -149,7 +148,7 @@ impl Group {
         ) = worst?;
         let what = match reason {
             FindingReason::GroupStuck => {
-                format!("has committed nothing behind offset {offset} for {minutes} minutes")
+                format!("has committed nothing after offset {offset} for {minutes} minutes")
             }
             _ => format!(
                 "falls behind faster than it reads, for {} minutes",
@@ -205,7 +204,7 @@ mod tests {
         assert_eq!(
             after(&stuck, 0),
             [
-                "GROUP_STUCK has committed nothing behind offset 7 for 5 minutes in shop/orders/3, where 151 records wait"
+                "GROUP_STUCK has committed nothing after offset 7 for 5 minutes in shop/orders/3, where 151 records wait"
             ]
         );
         let slow: Vec<_> = minutes().map(|minute| (minute, 10 * minute + 1)).collect();

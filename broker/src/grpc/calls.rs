@@ -157,7 +157,7 @@ impl Forwarding {
         let asked = async { ask(TopicServiceClient::new(self.channel(leader)?)).await };
         let answer = asked.await;
         answer
-            .inspect_err(|status| tracing::info!(%leader, %status, "a broker cannot be asked"))
+            .inspect_err(|status| tracing::info!(%leader, %status, "cannot reach a broker"))
             .ok()
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn acks(acks: i32) -> Result<Acks, BrokerError> {
         Ok(v1::Acks::None) => Ok(Acks::None),
         Err(_) => Err(BrokerError::invalid(
             "acks",
-            format!("{acks} is none of 0 to 3"),
+            format!("{acks} is not in the range 0 to 3"),
         )),
     }
 }
@@ -40,7 +40,7 @@ pub(super) fn compression(compression: i32) -> Result<Option<Compression>, Broke
         Ok(v1::Compression::Lz4) => Some(Compression::Lz4),
         Ok(v1::Compression::Zstd) => Some(Compression::Zstd),
         Err(_) => {
-            let message = format!("{compression} is none of 0 to 5");
+            let message = format!("{compression} is not in the range 0 to 5");
             return Err(BrokerError::invalid("compression", message));
         }
     })
@@ -107,7 +107,7 @@ pub(super) fn producer(
             None => Ok(None),
             Some(_) => Err(BrokerError::invalid(
                 "base_sequence",
-                "it means nothing without `producer`",
+                "it requires `producer`",
             )),
         };
     };

@@ -55,7 +55,7 @@ fn at_most(
     if elements.map_err(|error| Status::internal(error.to_string()))? <= max {
         return Ok(());
     }
-    let message = format!("more than {max} with all that is in them: {remedy}");
+    let message = format!("more than {max} including nested entries: {remedy}");
     Err(BrokerError::invalid(field, message).into())
 }
 

@@ -13,7 +13,7 @@ pub(super) fn encoding(encoding: i32) -> Result<bool, BrokerError> {
         Ok(v1::Encoding::Batches) => Ok(false),
         Err(_) => Err(BrokerError::invalid(
             "encoding",
-            format!("{encoding} is none of 0 to 2"),
+            format!("{encoding} is not in the range 0 to 2"),
         )),
     }
 }

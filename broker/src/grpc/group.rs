@@ -224,7 +224,7 @@ fn page_token(token: &str) -> Result<GroupKey, BrokerError> {
     let key = token
         .split_once('/')
         .map(|(namespace, name)| GroupKey::new(namespace, name));
-    let message = "it is none that ListGroups gave; leave it empty for the first page";
+    let message = "the token is not from ListGroups; leave it empty for the first page";
     key.and_then(Result::ok)
         .ok_or_else(|| BrokerError::invalid("page_token", message))
 }

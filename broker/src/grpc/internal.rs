@@ -166,7 +166,7 @@ fn authenticate(
 }
 
 fn not_serving() -> Status {
-    let message = "this broker does not serve yet; GetBroker says how far it is";
+    let message = "this broker is still starting; GetBroker reports its state";
     refused(Reason::NotServing, message)
 }
 
@@ -271,8 +271,8 @@ impl Internal {
         let mut standing = self.member.standing.clone();
         let before = standing.borrow().cluster;
         if before.is_none() && !self.member.disk_empty {
-            let message = "the data directory belongs to no cluster and is not empty; look \
-                           what is in it, and start with an empty one";
+            let message = "the data directory belongs to no cluster and is not empty; check \
+                           its contents, and start with an empty one";
             return Err(refused(Reason::DiskNotEmpty, message));
         }
         if before.is_none_or(|before| before == cluster) {

@@ -89,7 +89,7 @@ impl Service {
         let principal = self.principal(&request);
         let request = request.into_inner();
         if !request.accept_loss {
-            let message = "records that this replica does not have are lost; set it if that may be";
+            let message = "records missing on this replica will be lost; set this field to confirm";
             return Err(BrokerError::invalid("accept_loss", message));
         }
         let operation = Operation::LeadWithLoss {
@@ -107,7 +107,7 @@ pub(super) fn named(field: &str, id: i32) -> Result<BrokerId, BrokerError> {
         Ok(id) if id > 0 => Ok(BrokerId(id)),
         _ => Err(BrokerError::invalid(
             field,
-            format!("{id} is no broker's id"),
+            format!("{id} is not a broker id"),
         )),
     }
 }

@@ -41,7 +41,7 @@ impl QuorumService for Quorum {
         let Command::RegisterBroker(register) = command.map_err(unreadable)? else {
             return Err(refused(
                 Reason::InvalidField,
-                "command: it is no registration",
+                "command: it is not a registration",
             ));
         };
         let registered = metadata.propose(register).await;

@@ -131,7 +131,7 @@ mod tests {
         assert_table(
             "errors.md",
             "reasons",
-            &format!("| Reason | Code | Means | Try again |\n|---|---|---|---|\n{rows}"),
+            &format!("| Reason | Code | Meaning | Retry |\n|---|---|---|---|\n{rows}"),
         );
     }
 }

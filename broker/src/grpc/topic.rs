@@ -241,7 +241,7 @@ fn check_page_token(token: &str) -> Result<(), BrokerError> {
         Ok(_) | Err(NameError::Reserved) => Ok(()),
         Err(_) if token.is_empty() => Ok(()),
         Err(_) => {
-            let message = "it is none that ListTopics gave; leave it empty for the first page";
+            let message = "the token is not from ListTopics; leave it empty for the first page";
             Err(BrokerError::invalid("page_token", message))
         }
     }
@@ -312,7 +312,7 @@ fn change(
     if let Some(path) = paths.iter().find(|path| !is_known(path)) {
         let settings: Vec<_> = TOPIC_SETTINGS.iter().map(|setting| setting.name).collect();
         let message = format!(
-            "{path} cannot be changed; known are partitions, replication_factor, config and config. followed by one of {}",
+            "{path} cannot be changed; valid paths are partitions, replication_factor, config and config. followed by one of {}",
             settings.join(", ")
         );
         return Err(BrokerError::invalid("update_mask", message));

@@ -63,8 +63,8 @@ impl Beyond {
             if let Some((_, reader)) = holder {
                 tracing::warn!(
                     seconds = BEYOND_TAKEN_MAX.as_secs(),
-                    "a reader that does not take an answer for which the memory for answers was too small is \
-                     disconnected, for others wait; a higher memory.limit_bytes lets more of them wait"
+                    "disconnecting a consumer that does not read a large response while others \
+                     wait for memory; raise memory.limit_bytes to avoid this"
                 );
                 reader.cut();
             }

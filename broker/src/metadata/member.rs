@@ -118,7 +118,7 @@ impl Member {
                     leader,
                     term = status.term,
                     ?voters,
-                    "the quorum stands otherwise"
+                    "the quorum state has changed"
                 );
             }
             *known = status;

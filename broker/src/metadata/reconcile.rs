@@ -219,7 +219,7 @@ impl Reconciler {
         self.close(keys.iter().copied());
         for &key in keys {
             if let Err(error) = self.trash.delete_replica(key) {
-                tracing::error!(?key, %error, "the files of a replica that was taken away stay");
+                tracing::error!(?key, %error, "cannot delete the files of a removed replica");
             }
         }
     }
@@ -316,11 +316,11 @@ impl Reconciler {
                 ),
                 true => Finding {
                     severity: Severity::Critical,
-                    remedy: "check the disk; compare with what the producers know".to_owned(),
+                    remedy: "check the disk; compare with the producers' records".to_owned(),
                     ..find(
                         FindingReason::DataLossPossible,
                         format!(
-                            "{cut}; the sync marks are lost, so nobody knows whether they had been acknowledged"
+                            "{cut}; the sync marks are lost, so these bytes may have been acknowledged"
                         ),
                     )
                 },

@@ -74,7 +74,7 @@ impl Followers {
             if has_come {
                 pause = REPLICATION_PAUSE_MIN;
             }
-            tracing::info!(%leader, %error, "partitions that it leads are not replicated at present");
+            tracing::info!(%leader, %error, "cannot replicate from this leader");
             tokio::time::sleep(pause).await;
             pause = REPLICATION_PAUSE_MAX.min(2 * pause);
         }

@@ -63,7 +63,7 @@ async fn tell(broker: &Broker, image: &Image, keys: &[PartitionKey]) -> bool {
             true
         }
         Err(error) => {
-            tracing::warn!(%error, "the ends of logs could not be told; tries again");
+            tracing::warn!(%error, "cannot report log end offsets; retrying");
             false
         }
     }
@@ -74,8 +74,8 @@ fn add_finding(broker: &Broker, image: &Image, key: PartitionKey) {
         broker.findings.add(Finding::new(
             FindingReason::DataLossPossible,
             format!("{}/{}", topic.name, key.index),
-            "every broker that had all records lost power, and the one that has most of them leads; records that were \
-             acknowledged just before may be missing",
+            "all in-sync replicas lost power, and the longest log now leads; recently \
+             acknowledged records may be missing",
         ));
     }
 }

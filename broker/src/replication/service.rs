@@ -88,7 +88,7 @@ impl Leaders {
     /// Refuses all but the present registrations of this cluster's brokers.
     fn check(&self, follower: Option<&v1::ReplicateFollower>) -> Result<Peer, Status> {
         let Some(follower) = follower else {
-            let message = "the first message does not say who follows";
+            let message = "the first message does not identify the follower";
             return Err(refused(Reason::InvalidRequest, message));
         };
         if follower.cluster_id != self.cluster.to_string() {

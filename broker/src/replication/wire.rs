@@ -12,7 +12,7 @@ use super::fetches::Said;
 #[derive(Debug, thiserror::Error)]
 pub(super) enum WireError {
     /// A number or an id is none of ours.
-    #[error("{0} is not what a broker says")]
+    #[error("{0} is malformed")]
     Field(&'static str),
     /// A batch does not verify.
     #[error("records of partition {} of topic {}: {source}", key.index, key.topic)]

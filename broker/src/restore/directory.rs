@@ -79,8 +79,8 @@ pub(super) fn look(dir: &Path) -> anyhow::Result<Contents> {
             .file_name();
         ensure!(
             NOTHING.iter().any(|known| name == *known),
-            "the data directory {shown} is not empty, {} is in it: name another with --data-dir; a restore makes a new \
-             broker and changes none that is there",
+            "the data directory {shown} is not empty, {} is in it: name another with --data-dir; \
+             a restore never overwrites a broker",
             name.display()
         );
     }
@@ -92,8 +92,8 @@ pub(crate) fn check_finished(dir: &Path) -> anyhow::Result<()> {
     match marker(dir)? {
         None => Ok(()),
         Some(unfinished) => bail!(
-            "a restore into the data directory {} was not finished; run it again: {}; or remove the directory and begin \
-             anew",
+            "a restore into the data directory {} was not finished; run it again: {}; or remove \
+             the directory and start over",
             dir.display(),
             unfinished.command(dir)
         ),
@@ -108,7 +108,7 @@ fn marker(dir: &Path) -> anyhow::Result<Option<Unfinished>> {
     };
     let read = serde_json::from_slice(&text).with_context(|| {
         format!(
-            "{} says that a restore was not finished, and cannot be read: remove the directory and begin anew",
+            "{} says that a restore was not finished, and cannot be read: remove the directory and start over",
             path.display()
         )
     });
@@ -123,7 +123,7 @@ impl Unfinished {
             && options.cluster.is_none_or(|asked| asked == self.cluster);
         ensure!(
             same,
-            "the data directory {} holds an unfinished restore; finish it: {}; or remove the directory and begin anew",
+            "the data directory {} holds an unfinished restore; finish it: {}; or remove the directory and start over",
             options.data_dir.display(),
             self.command(&options.data_dir)
         );

@@ -31,7 +31,7 @@ impl Groups {
     ) -> anyhow::Result<Groups> {
         let found = bucket::groups(old.store(), old.cluster()).await;
         let mut groups = Groups::default();
-        for newest in found.context("reading what groups had committed")? {
+        for newest in found.context("reading committed offsets")? {
             let object = |(object, why)| UnreadObject { object, why };
             groups
                 .unread
@@ -40,7 +40,7 @@ impl Groups {
                 let offsets = GroupOffsets::decode(&snapshot.image);
                 groups
                     .offsets
-                    .extend(offsets.context("reading what groups had committed")?);
+                    .extend(offsets.context("reading committed offsets")?);
             }
         }
         let ends = surveys.iter().map(|survey| (survey.key, survey.seed.end));

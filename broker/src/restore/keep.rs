@@ -43,9 +43,7 @@ impl Restore {
             Err(TierError::Fenced { by }) => {
                 bail!("cluster {cluster} was adopted by cluster {by}: restore that one")
             }
-            put => {
-                put.with_context(|| format!("putting the fence in front of cluster {cluster}"))?
-            }
+            put => put.with_context(|| format!("fencing cluster {cluster}"))?,
         }
         // Who holds looks for a fence behind that: one of us has seen the other.
         self.check_unheld().await?;
@@ -92,9 +90,9 @@ impl Restore {
     pub(super) async fn check_may_adopt(&self, looked: &Looked) -> anyhow::Result<()> {
         if let Some(object) = looked.unsound() {
             bail!(
-                "cluster {} cannot be adopted: {object} is missing or damaged, and what it named would be taken for \
-                 garbage; bring it back from the bucket's versions, or restore without --adopt, which deletes none of \
-                 that cluster's objects",
+                "cluster {} cannot be adopted: {object} is missing or damaged, and the objects \
+                 that it references would be deleted; recover it from the bucket's versions, or \
+                 restore without --adopt, which deletes none of that cluster's objects",
                 self.old.cluster()
             );
         }

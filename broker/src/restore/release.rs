@@ -44,7 +44,7 @@ pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
     match holders.is_empty() {
         true => bail!("nobody holds the objects of cluster {cluster}"),
         false => bail!(
-            "cluster {holder} does not hold the objects of cluster {cluster}; who does: {}",
+            "cluster {holder} does not hold the objects of cluster {cluster}; holders: {}",
             holders.join(", ")
         ),
     }

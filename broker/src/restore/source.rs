@@ -49,9 +49,7 @@ pub(super) async fn choose(
     }
     if let Some(asked) = asked {
         let Some(found) = found.first() else {
-            bail!(
-                "there is no cluster {asked} in {url}; leave --cluster away to see which there are"
-            );
+            bail!("there is no cluster {asked} in {url}; omit --cluster to list the clusters");
         };
         if let Some(by) = found
             .fenced_by
@@ -149,7 +147,7 @@ impl Source {
 
     /// `None` if there is neither a snapshot nor a topic object that can be read.
     async fn find(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Option<Source>> {
-        let reading = || format!("reading what cluster {cluster} says of itself");
+        let reading = || format!("reading the metadata of cluster {cluster}");
         let mut unread = Vec::new();
         let mut note = |passed_over: Vec<(String, String)>| {
             let object = |(object, why)| UnreadObject { object, why };

@@ -46,8 +46,8 @@ pub(super) async fn run(
         broker.metadata.carried_out().await;
         let back = Command::UnfenceBroker(own.peer());
         match broker.metadata.propose(back).await {
-            Ok(_) => tracing::info!("the quorum counts on this broker again"),
-            Err(error) => tracing::warn!(%error, "the quorum does not count on this broker yet"),
+            Ok(_) => tracing::info!("this broker is unfenced"),
+            Err(error) => tracing::warn!(%error, "this broker is still fenced"),
         }
     }
 }

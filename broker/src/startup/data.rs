@@ -123,7 +123,7 @@ fn descriptors() -> usize {
     if limit.current != limit.maximum {
         limit.current = limit.maximum;
         if let Err(error) = setrlimit(Resource::Nofile, limit) {
-            tracing::warn!(%error, "the limit of open files stays as it is");
+            tracing::warn!(%error, "cannot raise the limit of open files");
         }
     }
     let current = getrlimit(Resource::Nofile).current;
@@ -172,9 +172,9 @@ fn open_journal(
             FindingReason::JournalDamaged,
             settings.data_dir.display().to_string(),
             format!(
-                "{frames_lost} of {} frames of the journal cannot be read; acknowledged records that \
-                 only they held are lost, and where they were the last of a partition their offsets \
-                 are given anew",
+                "{frames_lost} of {} frames of the journal cannot be read; acknowledged records \
+                 that only they held are lost, and where they were the last of a partition their \
+                 offsets are reused",
                 frames + frames_lost
             ),
         ));
@@ -196,8 +196,8 @@ pub(super) fn open(
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref());
         match causes.any(is_full) {
             true => error.context(format!(
-                "the disk of the data directory {} is full, and a start has to write: grow the volume, or remove \
-                 from it what is not the broker's, and start again; nothing is lost",
+                "the disk of the data directory {} is full, and a start has to write: grow the \
+                 volume, or remove unrelated files, and start again; nothing is lost",
                 settings.data_dir.display()
             )),
             false => error,
@@ -261,8 +261,8 @@ fn open_all(
         findings.add(Finding::new(
             FindingReason::SyncMarksMissing,
             data_dir.to_string(),
-            "the directory marks was gone; every log counts as synced to its end, and what was cut off \
-             there cannot be noticed",
+            "the directory marks was gone; every log counts as synced to its end, and lost \
+             records at the end cannot be detected",
         ));
     }
     let files = Arc::new(FileCache::new(settings.storage.open_files_max));
@@ -289,7 +289,8 @@ fn open_all(
     let unconfirmed = unconfirmed.filter(|(_, tombstone)| tombstone.brokers.contains(&broker_id));
     trash.await_confirmation(unconfirmed.map(|(id, _)| id.0));
     for name in quarantined(&*disk)? {
-        let remedy = format!("look at quarantine/{name} in the data directory; nothing deletes it");
+        let remedy =
+            format!("inspect quarantine/{name} in the data directory; the broker never deletes it");
         let message = "a topic directory that the metadata does not know was set aside";
         let quarantined = Finding::new(FindingReason::Quarantined, name, message);
         findings.add(quarantined.with_remedy(remedy));

@@ -139,8 +139,9 @@ pub(super) fn open(
     identity.begin_incarnation(incarnation, wall_ms())?;
     let registration = registration(settings, identity, &ways.listeners);
     let membership = ways.membership(&registration, disk);
-    let membership = membership
-        .context("it is one of a cluster of several brokers: set internal.secret_file")?;
+    let membership = membership.context(
+        "the data directory belongs to a cluster of several brokers: set internal.secret_file",
+    )?;
     let peers = membership.peers.clone();
     let (metadata, undone) = MetadataHandle::start(
         Decider::Quorum(Box::new(quorum)),
@@ -224,8 +225,8 @@ pub(super) fn register(
         findings.add(Finding::new(
             FindingReason::StorageRolledBack,
             settings.data_dir.display().to_string(),
-            "the data directory is an old copy of itself; what was acknowledged after the copy was made is \
-             missing",
+            "the data directory is an old copy of itself; records acknowledged after the copy was \
+             made are missing",
         ));
     }
     identity.registered(incarnation)?;
@@ -248,7 +249,7 @@ pub(super) fn set_topic_defaults(
     match metadata.propose(defaults) {
         // `topics.retention_bytes: 0` may stand in the settings, and not in a topic.
         Err(error) if refusal(&error).is_some() => {
-            tracing::warn!(%error, "this broker alone goes by its settings for topics");
+            tracing::warn!(%error, "this broker's topic defaults apply only to itself");
             Ok(())
         }
         proposed => proposed.map(drop),

@@ -84,7 +84,7 @@ pub(super) async fn find_others(
             if let Err(error) = ask(addresses, &peers, &command).await {
                 tracing::warn!(
                     error = format!("{error:#}"),
-                    "this broker is not let in again"
+                    "this broker cannot rejoin the cluster"
                 );
                 if let Ok(why) = error.downcast::<Retired>() {
                     drop(retired.set(why));
@@ -103,7 +103,7 @@ async fn ask(
 ) -> anyhow::Result<Option<v1::JoinResponse>> {
     for address in addresses {
         let channel = peers.at(address);
-        let channel = channel.with_context(|| format!("join: {address} is no address"))?;
+        let channel = channel.with_context(|| format!("join: {address} is not an address"))?;
         let request = v1::JoinRequest {
             command: command.clone().into(),
         };

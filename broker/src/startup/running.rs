@@ -186,9 +186,13 @@ async fn hand_over(broker: &Broker) {
     let fence = Command::FenceBroker(own.peer());
     let handed_over = tokio::time::timeout(HAND_OVER_TIMEOUT, broker.metadata.propose(fence)).await;
     match handed_over {
-        Ok(Ok(_)) => tracing::info!("other brokers lead in the place of this one"),
-        Ok(Err(error)) => tracing::warn!(%error, "other brokers lead only when they miss this one"),
-        Err(_) => tracing::warn!("no quorum; other brokers lead only when they miss this one"),
+        Ok(Ok(_)) => tracing::info!("leadership has moved to other brokers"),
+        Ok(Err(error)) => {
+            tracing::warn!(%error, "leadership moves only when this broker's session expires")
+        }
+        Err(_) => {
+            tracing::warn!("no quorum; leadership moves only when this broker's session expires")
+        }
     }
 }
 
@@ -209,7 +213,7 @@ async fn end_all(process: Process, grace: Duration) {
 
 async fn end(mut server: JoinHandle<()>, deadline: tokio::time::Instant) {
     if timeout_at(deadline, &mut server).await.is_err() {
-        tracing::warn!("connections were cut after the grace");
+        tracing::warn!("connections were closed after shutdown_grace");
         server.abort();
     }
 }

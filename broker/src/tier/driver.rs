@@ -355,7 +355,7 @@ impl Driver {
     /// Something of this code is wrong. What waits for an answer that will not come would wait for ever, so nobody does:
     /// what counts is in the metadata and in the logs, and sweeps wait for the whole grace again.
     fn begin_anew(&mut self, error: &str) {
-        tracing::error!(error, "a task of the tier has failed; the tier begins anew");
+        tracing::error!(error, "a tier task has failed; restarting it");
         self.running.abort_all();
         self.running = JoinSet::new();
         self.slots.clear();

@@ -97,7 +97,7 @@ impl TierState {
         if inner.facts.failing_since_ms.is_none() {
             tracing::warn!(
                 %error,
-                "the tier does not do as asked; segments stay on the disk until it does"
+                "requests to the object store are failing; segments stay on the disk"
             );
         }
         inner.failing_since_ms[side as usize].get_or_insert(wall_ms);

@@ -240,7 +240,7 @@ async fn producers_that_break_their_sequence_are_told_which_one_is_expected() {
         of(7, 0, 5, "b"),
         failed,
         "OUT_OF_ORDER_SEQUENCE",
-        "expected is 1",
+        "expected 1",
     )
     .await;
     check_produce(h, of(7, 0, 0, "z"), failed, "SEQUENCE_REUSED", "sequence 0").await;

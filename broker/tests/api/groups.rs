@@ -408,7 +408,7 @@ async fn what_makes_no_sense_is_refused_with_the_reason() {
                 ..open("billing", &[])
             },
             "INVALID_FIELD",
-            "no regular expression",
+            "not a regular expression",
         ),
     ] {
         let Err(status) = Member::join(&harness, open).await else {

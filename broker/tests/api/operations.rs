@@ -151,7 +151,7 @@ async fn check_that_it_stays_out(retired: Harness, first: &str) {
     let told = async {
         loop {
             let answer = get(&http, "/readyz").await;
-            if answer.contains("has left the cluster for good") {
+            if answer.contains("was decommissioned") {
                 return;
             }
             tokio::time::sleep(Duration::from_millis(100)).await;

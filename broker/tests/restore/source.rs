@@ -263,11 +263,7 @@ async fn a_wrong_url_and_a_directory_in_use_are_refused_with_a_remedy() {
     assert!(error.contains("there is no directory"), "{error}");
     assert!(!absent.exists());
     assert!(at("fs:", dir.path()).await.contains("fs:///OLD/DATA/tier"));
-    assert!(
-        at("s4://b", dir.path())
-            .await
-            .contains("no store known here")
-    );
+    assert!(at("s4://b", dir.path()).await.contains("unknown scheme"));
 
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;

@@ -163,7 +163,7 @@ impl Tier {
         }
         Err(TierError::Damaged {
             object: keys::manifest(cluster, key, 1),
-            detail: format!("and {MANIFEST_NUMBERS_TRIED_MAX} numbers behind it are taken"),
+            detail: format!("and {MANIFEST_NUMBERS_TRIED_MAX} numbers after it are taken"),
         })
     }
 }

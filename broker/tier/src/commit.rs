@@ -88,7 +88,7 @@ impl Tier {
             }
         }
         let object = keys::manifest(cluster, job.key, first);
-        let detail = format!("and {MANIFEST_NUMBERS_TRIED_MAX} numbers behind it are taken");
+        let detail = format!("and {MANIFEST_NUMBERS_TRIED_MAX} numbers after it are taken");
         Err(TierError::Damaged { object, detail })
     }
 

@@ -43,7 +43,7 @@ pub enum TierError {
         end: Offset,
     },
     /// What was read back is not what was written: the object is not used.
-    #[error("object {object} was written and reads back otherwise: {detail}")]
+    #[error("object {object} was written and reads back differently: {detail}")]
     Unverified {
         /// Key of the object.
         object: String,
@@ -60,17 +60,13 @@ pub enum TierError {
         held_up_ms: u64,
     },
     /// Another cluster has taken over this one's objects.
-    #[error(
-        "the objects of this cluster were adopted by cluster {by}; it writes to the tier no more"
-    )]
+    #[error("the objects of this cluster were adopted by cluster {by}; the tier is read only")]
     Fenced {
         /// The new cluster, as its fence says.
         by: String,
     },
     /// Another process of this cluster has taken its objects over.
-    #[error(
-        "another process of this cluster has taken its objects over; this one writes to the tier no more"
-    )]
+    #[error("another process of this cluster has taken its objects over; the tier is read only")]
     Superseded,
     /// The quorum has not confirmed lately what this broker leads: another one may have replaced its heads.
     #[error("for {unconfirmed_ms} ms the quorum has not confirmed what this broker leads")]

@@ -155,7 +155,7 @@ impl Tier {
         }
         Err(TierError::Damaged {
             object: keys::owner(self.cluster(), next),
-            detail: format!("and {OWNER_NUMBERS_TRIED_MAX} numbers behind it are taken"),
+            detail: format!("and {OWNER_NUMBERS_TRIED_MAX} numbers after it are taken"),
         })
     }
 

@@ -205,11 +205,11 @@ pub(crate) fn read_epochs(epochs: &[Epoch]) -> Result<Epochs, String> {
 
 /// Reads an id.
 pub(crate) fn uuid(bytes: &[u8]) -> Result<Uuid, String> {
-    Uuid::from_slice(bytes).map_err(|_| "has an id that is none".to_owned())
+    Uuid::from_slice(bytes).map_err(|_| "has an invalid id".to_owned())
 }
 
 /// Reads an offset.
 pub(crate) fn offset(number: u64) -> Result<Offset, String> {
     let offset = i64::try_from(number).ok().and_then(Offset::from_i64);
-    offset.ok_or_else(|| format!("has the offset {number}, which is none"))
+    offset.ok_or_else(|| format!("has the invalid offset {number}"))
 }

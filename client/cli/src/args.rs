@@ -33,7 +33,7 @@ pub(crate) struct Cli {
 /// What to do.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Start a broker here, put 842 real flights in, read them back, keep serving
+    /// Start a local broker with 842 sample flights
     #[cfg(feature = "embedded")]
     Quickstart(commands::quickstart::Args),
     /// Create, show and change topics
@@ -48,30 +48,30 @@ pub(crate) enum Command {
     /// Show and change consumer groups
     #[command(subcommand)]
     Group(commands::group::Command),
-    /// Show the cluster and what is wrong with it, or start one on this machine
+    /// Inspect or rebalance a cluster, or start a local one
     #[command(subcommand)]
     Cluster(commands::cluster::Command),
-    /// Take brokers out of service, and replace them
+    /// Drain, decommission or replace brokers
     #[command(subcommand)]
     Broker(commands::broker::Command),
-    /// Show the brokers that decide on topics, leaders and groups
+    /// Show the metadata quorum
     #[command(subcommand)]
     Quorum(commands::quorum::Command),
-    /// Show and check what is in the tier, sealed segments in object storage
+    /// Inspect and verify tiered storage
     #[command(subcommand)]
     Tier(commands::tier::Command),
-    /// Make a new broker's data directory from what a cluster has in its tier
+    /// Restore a cluster from its tier into a new data directory
     #[cfg(feature = "embedded")]
     Restore(commands::restore::Args),
-    /// Look at every step between this machine and a stored record
+    /// Diagnose the connection to a cluster, step by step
     Doctor(commands::doctor::Args),
     /// Measure throughput and latency
     #[command(subcommand)]
     Perf(commands::perf::Command),
-    /// Keep clusters by name
+    /// Manage named clusters
     #[command(subcommand)]
     Context(commands::context::Command),
-    /// Look after clusters in Kubernetes
+    /// Manage clusters in Kubernetes
     #[command(name = "k8s")]
     K8s(commands::k8s::Args),
     /// Print a completion script for a shell
@@ -87,7 +87,7 @@ pub(crate) enum Command {
     name = "kubectl-headwater",
     bin_name = "kubectl headwater",
     version,
-    about = "Look after Headwater in Kubernetes",
+    about = "Manage Headwater in Kubernetes",
     max_term_width = 100
 )]
 struct Plugin {

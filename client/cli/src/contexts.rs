@@ -48,7 +48,7 @@ impl Contexts {
             .or_else(|| var("XDG_CONFIG_HOME").map(|dir| dir.join("headwater/config.yaml")))
             .or_else(|| var("HOME").map(|dir| dir.join(".config/headwater/config.yaml")));
         path.ok_or_else(|| {
-            Failure::new("there is no place for the contexts file")
+            Failure::new("cannot locate the contexts file")
                 .why("none of HEADWATER_CONTEXTS, XDG_CONFIG_HOME and HOME is set")
                 .fix("export HEADWATER_CONTEXTS=/path/to/config.yaml")
         })

@@ -152,8 +152,7 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
         "TOPIC_NOT_FOUND" => {
             let topic = fact("topic").map_or("NAME", String::as_str);
             format!(
-                "`headwater topic list` shows what there is; `headwater topic create {topic}` \
-                 creates it"
+                "`headwater topic list` lists topics; `headwater topic create {topic}` creates it"
             )
         }
         "TOPIC_EXISTS" => "`headwater topic list` shows it; choose another name, or \
@@ -169,8 +168,8 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
                 log_start_offset: oldest,
                 ..
             } if offset < oldest => format!(
-                "the records before offset {oldest} were deleted; go on at the oldest with \
-                 -p {partition} --from {oldest}"
+                "the records before offset {oldest} were deleted; resume at the oldest with -p \
+                 {partition} --from {oldest}"
             ),
             _ => {
                 "read from --from begin, or from an offset within the range that `headwater topic \
@@ -180,18 +179,18 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
         },
         "DATA_LOSS" => match error {
             Error::DataLoss { end_offset, .. } => {
-                format!("read on behind the damage with --from {end_offset}")
+                format!("resume after the damage with --from {end_offset}")
             }
-            _ => "read on behind the damage with --from OFFSET".to_owned(),
+            _ => "resume after the damage with --from OFFSET".to_owned(),
         },
-        "DECODED_TOO_LARGE" => "read on behind the batch with --from OFFSET".to_owned(),
+        "DECODED_TOO_LARGE" => "resume after the batch with --from OFFSET".to_owned(),
         "RECORD_TOO_LARGE" => {
             "send smaller records, or raise the limit with `headwater topic edit \
                                TOPIC --message-bytes-max 4MiB`"
                 .to_owned()
         }
-        "TIMESTAMP_AHEAD" => "correct the timestamp, or take it with `headwater topic edit TOPIC \
-             --timestamp-ahead-max 2d`"
+        "TIMESTAMP_AHEAD" => "correct the timestamp, or allow it with `headwater topic edit TOPIC \
+                              --timestamp-ahead-max 2d`"
             .to_owned(),
         "STORAGE_FULL" => "free space on the broker's disk: shorten retention with `headwater \
                            topic edit TOPIC --retention 1d`, or `headwater topic delete-records`; \

@@ -9,22 +9,22 @@ use crate::units::parse_duration;
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Global options")]
 pub(crate) struct Global {
-    /// Broker to talk to, HOST:PORT, or several with commas [env: HEADWATER_ENDPOINT] [default: localhost:7650]
+    /// Broker addresses, comma-separated [env: HEADWATER_ENDPOINT] [default: localhost:7650]
     #[arg(long, global = true, value_name = "HOST:PORT")]
     pub(crate) endpoint: Option<String>,
-    /// Named cluster to talk to, see `headwater context` [env: HEADWATER_CONTEXT]
+    /// Context to use, see `headwater context` [env: HEADWATER_CONTEXT]
     #[arg(long, global = true, value_name = "NAME")]
     pub(crate) context: Option<String>,
     /// Namespace of topic names without one [env: HEADWATER_NAMESPACE]
     #[arg(short, long, global = true)]
     pub(crate) namespace: Option<String>,
-    /// How long one request may take, such as 500ms or 2m
+    /// Request timeout, such as 500ms or 2m
     #[arg(long, global = true, value_name = "TIME", default_value = "30s", value_parser = parse_duration)]
     pub(crate) timeout: Duration,
-    /// Say nothing but errors
+    /// Print only errors
     #[arg(short, long, global = true)]
     pub(crate) quiet: bool,
-    /// Say more; twice for the client's own log
+    /// Print more detail; twice adds the client's log
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub(crate) verbose: u8,
     /// When to colour: auto (on a terminal, unless NO_COLOR is set), always or never

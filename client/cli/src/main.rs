@@ -20,6 +20,8 @@ mod output;
 mod place;
 mod position;
 mod records;
+#[cfg(all(test, feature = "embedded", feature = "kubernetes"))]
+mod reference;
 mod session;
 mod stop;
 mod talk;

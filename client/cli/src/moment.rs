@@ -41,8 +41,9 @@ pub(crate) fn parse_moment(text: &str, now: Timestamp, zone: &TimeZone) -> Resul
         .map(|zoned| zoned.timestamp().as_millisecond())
         .map_err(|_| {
             format!(
-                "{text:?} is no time; write 2013-01-01T12:00-05:00, 2013-01-01T12:00 (local time), \
-                 2013-01-01, 12:00 (today), -1h (ago), now, or seconds or milliseconds since 1970"
+                "{text:?} is not a time; write 2013-01-01T12:00-05:00, 2013-01-01T12:00 (local \
+                 time), 2013-01-01, 12:00 (today), -1h (ago), now, or seconds or milliseconds \
+                 since 1970"
             )
         })
 }
@@ -69,8 +70,8 @@ fn from_digits(digits: &str, zone: &TimeZone) -> Result<i64, String> {
     };
     time_ms.ok_or_else(|| {
         format!(
-            "{digits:?} is no time; write seconds since 1970 with 10 digits, milliseconds with 13, \
-             or a date such as 2013-01-01"
+            "{digits:?} is not a time; write seconds since 1970 with 10 digits, milliseconds with \
+             13, or a date such as 2013-01-01"
         )
     })
 }

@@ -27,7 +27,7 @@ pub(crate) enum Format {
 /// `-o` of the commands that answer with one document.
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub(crate) struct OutputArgs {
-    /// Form of the answer: table, json, yaml or name
+    /// Output format: table, json, yaml or name
     #[arg(
         short,
         long,

@@ -65,12 +65,12 @@ impl FromStr for From {
         }
         if let Some(count) = text.strip_prefix('-') {
             return parse_count(count).map(From::Last).map_err(|_| {
-                format!("{text:?} is no count of records; write -10 for the newest ten")
+                format!("{text:?} is not a count of records; write -10 for the newest ten")
             });
         }
         text.parse::<u64>().map(From::Offset).map_err(|_| {
             format!(
-                "{text:?} is no place; write begin, end, -10 (the newest ten), \
+                "{text:?} is not a position; write begin, end, -10 (the newest ten), \
                  @2013-01-01T12:00-05:00, @-1h (an hour ago), or an offset"
             )
         })
@@ -89,8 +89,8 @@ impl FromStr for Until {
         }
         text.parse::<u64>().map(Until::Offset).map_err(|_| {
             format!(
-                "{text:?} is no place to end; write end, @2013-01-01T12:00-05:00, @-1h (an hour \
-                 ago), or an offset"
+                "{text:?} is not an end position; write end, @2013-01-01T12:00-05:00, @-1h (an \
+                 hour ago), or an offset"
             )
         })
     }

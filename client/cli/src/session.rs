@@ -114,7 +114,7 @@ impl Session {
             match error {
                 Error::Connect { .. } => failure.fix(
                     "start a broker with `headwater quickstart`, or name another address with \
-                     --endpoint HOST:PORT; `headwater doctor` looks at every step of the way",
+                     --endpoint HOST:PORT; `headwater doctor` diagnoses the connection",
                 ),
                 _ => failure,
             }

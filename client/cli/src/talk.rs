@@ -152,11 +152,11 @@ impl Talk {
             return Ok(());
         }
         if !std::io::stdin().is_terminal() || !self.terminal {
-            return Err(
-                Failure::usage("this needs a yes and there is no terminal to ask on")
-                    .why(question)
-                    .fix("add --yes to the same command"),
-            );
+            return Err(Failure::usage(
+                "this command needs confirmation, and there is no terminal",
+            )
+            .why(question)
+            .fix("add --yes to the same command"));
         }
         let mut stderr = std::io::stderr();
         // A terminal that cannot be written to cannot be asked; reading then decides.

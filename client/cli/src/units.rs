@@ -20,7 +20,7 @@ pub(crate) fn parse_count(text: &str) -> Result<u64, String> {
     let plain = text.replace(['_', ','], "");
     let is_count = !plain.contains(['b', 'B', 'i', 'I']);
     let count = size(&plain).ok().filter(|_| is_count);
-    count.ok_or_else(|| format!("{text:?} is no count; write 500, 10k or 2M"))
+    count.ok_or_else(|| format!("{text:?} is not a count; write 500, 10k or 2M"))
 }
 
 /// `1.5 MiB`.

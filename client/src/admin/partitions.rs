@@ -60,6 +60,8 @@ impl Admin {
 fn one_for_each<A>(questions: usize, answers: Vec<A>) -> Result<Vec<A>, Error> {
     match answers.len() == questions {
         true => Ok(answers),
-        false => Err(Error::protocol("there is not one answer for each question")),
+        false => Err(Error::protocol(
+            "the response does not have one entry for each request",
+        )),
     }
 }

@@ -90,7 +90,7 @@ impl Consumer {
                     }
                 }
                 let position = reading.position;
-                tracing::warn!(%error, position, "going on elsewhere, as configured");
+                tracing::warn!(%error, position, "resetting the position, as configured");
             }
         }
         Ok(())
@@ -113,7 +113,7 @@ impl Consumer {
         let end = damage.end_offset;
         let error = reading.data_loss(damage);
         if self.skip_data_loss && end > reading.position {
-            tracing::warn!(%error, "going on behind it, as configured");
+            tracing::warn!(%error, "skipping the damaged range, as configured");
             reading.advance(end);
             return Ok(());
         }

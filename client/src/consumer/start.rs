@@ -127,7 +127,7 @@ async fn offsets(
         Position::Offset(offset) => Ok(*offset),
         _ => answers
             .next()
-            .ok_or_else(|| Error::protocol("fewer answers than questions"))
+            .ok_or_else(|| Error::protocol("the response does not have one entry for each request"))
             .and_then(offset),
     };
     questions

@@ -597,7 +597,7 @@ impl Member {
             .busy_since
             .is_some_and(|since| now >= since + self.limits.processing_max)
         {
-            self.lose("the application has taken nothing for too long");
+            self.lose("the application has not polled for too long");
             self.standing = Standing::Resting;
             self.is_leave_said = true;
         } else if self.is_leaving() && self.committing.is_none() {

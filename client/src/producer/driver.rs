@@ -403,7 +403,10 @@ impl Driver {
         let mut fenced = false;
         for v1::ProduceStreamAck { request_seq, ack } in acks {
             let Some(lane) = self.links[link].answered(request_seq) else {
-                tracing::warn!(request_seq, "the broker answers what was never asked");
+                tracing::warn!(
+                    request_seq,
+                    "the broker acknowledged a batch that was never sent"
+                );
                 continue;
             };
             let ack = ack.unwrap_or_default();

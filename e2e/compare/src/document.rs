@@ -1,7 +1,6 @@
 //! Results as JSON, and the generated part of `benchmarks.md`.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
@@ -21,9 +20,6 @@ const END: &str = "<!-- end of measured -->";
 
 const LINE_COLUMNS: usize = 116;
 
-/// Invocations before the last one of which the medians stay.
-const EARLIER_MAX: usize = 2;
-
 /// All that was measured, by the scenarios' names. Those that are not measured again stay as they were.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Results {
@@ -42,9 +38,6 @@ pub(crate) struct Measured {
     /// For those who read the file: made of the rows when it is written.
     #[serde(default, skip_deserializing)]
     aims: Vec<Verdict>,
-    /// Medians of the aims in the invocations before, the last one first, by what the aims say.
-    #[serde(default)]
-    earlier: Vec<BTreeMap<String, f64>>,
 }
 
 /// What became of an aim.
@@ -69,22 +62,14 @@ impl Results {
         }
     }
 
-    /// Takes the place of what was measured before, of which the medians of the aims stay.
+    /// Replaces the results of a scenario.
     pub(crate) fn add(&mut self, scenario: &Scenario, runs: usize, took: Duration, rows: Vec<Row>) {
-        let mut earlier = Vec::new();
-        if let Some(before) = self.scenarios.get(scenario.id) {
-            let aims = self.verdicts(scenario).into_iter();
-            let medians = aims.filter_map(|aim| Some((aim.what.to_owned(), median(&aim.rounds)?)));
-            earlier.push(medians.collect());
-            earlier.extend(before.earlier.iter().take(EARLIER_MAX - 1).cloned());
-        }
         let measured = Measured {
             runs,
             seconds: Some(took.as_secs_f64()),
             conditions: conditions(),
             rows,
             aims: Vec::new(),
-            earlier,
         };
         self.scenarios.insert(scenario.id.to_owned(), measured);
     }
@@ -127,18 +112,18 @@ impl Results {
         let path = folder.join("benchmarks.md");
         let document = fs::read_to_string(&path)
             .unwrap_or_else(|_| format!("# Benchmarks\n\n{BEGIN}\n{END}\n"));
+        fs::write(path, self.put_into(&document)?)?;
+        Ok(())
+    }
+
+    /// The document with its generated part replaced.
+    fn put_into(&self, document: &str) -> Result<String> {
         let (head, rest) = document.split_once(BEGIN).context("no place for figures")?;
         let (_, tail) = rest
             .split_once(END)
             .context("no end of the place for figures")?;
-        let sections: Vec<String> = scenarios::ALL.iter().map(|one| self.section(one)).collect();
-        let text = format!(
-            "{head}{BEGIN}\n{}\n{}{END}{tail}",
-            self.summary(),
-            sections.join("")
-        );
-        fs::write(path, text)?;
-        Ok(())
+        let (figures, targets) = (self.figures(), self.targets());
+        Ok(format!("{head}{BEGIN}\n{figures}\n{targets}{END}{tail}"))
     }
 
     /// The same, with what became of the aims.
@@ -152,53 +137,77 @@ impl Results {
         Results { scenarios }
     }
 
-    /// All aims in one table, and what is not measured yet.
-    fn summary(&self) -> String {
-        let mut text = format!(
-            "## What it must show\n\n{}\n\n| | | aim | measured | the last times | |\n|---|---|---|---|---|---|\n",
-            wrap(ABOUT_AIMS)
-        );
+    /// The first figure of every scenario, and the hardware.
+    fn figures(&self) -> String {
+        let mut text =
+            "## Results\n\n| Scenario | Runs | Figure | Median |\n|---|---|---|---|\n".to_owned();
+        let mut machines = BTreeMap::<&str, Vec<&str>>::new();
         for scenario in scenarios::ALL {
-            for (aim, verdict) in scenario.aims.iter().zip(self.verdicts(scenario)) {
-                let earlier = self.earlier(scenario, aim);
-                let Verdict {
-                    what,
-                    aim,
-                    measured,
-                    met,
-                    ..
-                } = verdict;
-                let met = match met {
-                    Some(true) => "met",
-                    Some(false) => "**missed**",
-                    None => "",
-                };
-                let id = scenario.id;
-                writeln!(
-                    text,
-                    "| [{id}](#{}) | {what} | {aim} | {measured} | {earlier} | {met} |",
-                    anchor(scenario)
-                )
-                .expect("writing to a string");
+            let Some(measured) = self.scenarios.get(scenario.id) else {
+                continue;
+            };
+            let (id, title, figure) = (scenario.id, scenario.title, scenario.columns[0]);
+            let mut cells = Vec::new();
+            for row in &measured.rows {
+                let subject = &row.subject;
+                if let Some(spread) = row.values(figure) {
+                    cells.push(format!("{subject}: **{}**", figure.show(spread.median)));
+                }
+                let failures = row.failures.iter();
+                cells.extend(failures.map(|why| format!("{subject}: **failed** in {why}")));
             }
+            text += &format!(
+                "| [{id}: {title}](benchmarks/{id}.svg) | {} | {} | {} |\n",
+                measured.runs,
+                figure.title(),
+                cells.join(" <br>")
+            );
+            machines.entry(&measured.conditions).or_default().push(id);
         }
-        for (what, why) in scenarios::NOT_YET {
-            writeln!(text, "| {what} | {why} | | not yet | | |").expect("writing to a string");
+        for (conditions, ids) in &machines {
+            let ids = match machines.len() {
+                1 => "All scenarios".to_owned(),
+                _ => ids.join(", "),
+            };
+            text += &format!("\n{}\n", wrap(&format!("{ids} ran on {conditions}")));
         }
         text
     }
 
-    /// One scenario's part of the document; empty if it was never measured.
+    /// All aims in one table, including those that are not measured.
+    fn targets(&self) -> String {
+        let mut text = "## Targets\n\nEach ratio compares two systems in the same run.\n\n\
+                        | Comparison | Measured | Target |\n|---|---|---|\n"
+            .to_owned();
+        for scenario in scenarios::ALL {
+            for verdict in self.verdicts(scenario) {
+                let met = match verdict.met {
+                    Some(true) => ": met",
+                    Some(false) => ": **missed**",
+                    None => "",
+                };
+                text += &format!(
+                    "| {}, {} | {} | {}{met} |\n",
+                    scenario.id, verdict.what, verdict.measured, verdict.aim
+                );
+            }
+        }
+        for (id, what) in scenarios::NOT_YET {
+            text += &format!("| {id}, {what} | not measured | |\n");
+        }
+        text
+    }
+
+    /// One scenario in detail, for the terminal; empty if it was never measured.
     pub(crate) fn section(&self, scenario: &Scenario) -> String {
         let Some(measured) = self.scenarios.get(scenario.id) else {
             return String::new();
         };
         let mut text = format!(
-            "\n## {}: {}\n\n{}\n\n![Bars of the table below](benchmarks/{}.svg)\n\n",
+            "\n## {}: {}\n\n{}\n\n",
             scenario.id,
             scenario.title,
-            wrap(scenario.about),
-            scenario.id
+            wrap(scenario.about)
         );
         let columns: Vec<Figure> = scenario
             .columns
@@ -234,26 +243,11 @@ impl Results {
         text
     }
 
-    /// What an aim's figure was in the invocations before, the last one first.
-    fn earlier(&self, scenario: &Scenario, aim: &Aim) -> String {
-        let measured = self.scenarios.get(scenario.id);
-        let earlier = measured.map_or(&[][..], |measured| &measured.earlier);
-        let medians = earlier.iter().filter_map(|medians| medians.get(aim.what()));
-        let shown: Vec<String> = medians.map(|median| aim.show(*median)).collect();
-        shown.join(", ")
-    }
-
     fn verdicts(&self, scenario: &Scenario) -> Vec<Verdict> {
         let verdict = |aim| verdict(aim, self.rows(scenario));
         scenario.aims.iter().map(verdict).collect()
     }
 }
-
-/// How the table of the aims is to be read.
-const ABOUT_AIMS: &str = "Ratios are of two subjects in the same run, of which the median stands here, and the least and \
-                          the most in parentheses: where these are far apart, the median says little. Beside them stand \
-                          the medians of the last two times that the command was run, the latest first: what has changed \
-                          since, and what is not stable, shows there.";
 
 fn verdict(aim: &Aim, rows: &[Row]) -> Verdict {
     let (rounds, subjects, unit): (Vec<f64>, _, _) = match *aim {
@@ -338,19 +332,6 @@ fn with_range(spread: Spread, show: impl Fn(f64) -> String, unit: &str) -> Strin
         return format!("{middle}{unit}");
     }
     format!("{middle}{unit} ({low} to {high})")
-}
-
-/// As GitHub makes links of headings.
-fn anchor(scenario: &Scenario) -> String {
-    format!("{} {}", scenario.id, scenario.title)
-        .to_lowercase()
-        .chars()
-        .filter_map(|letter| match letter {
-            ' ' => Some('-'),
-            letter if letter.is_alphanumeric() || letter == '-' => Some(letter),
-            _ => None,
-        })
-        .collect()
 }
 
 /// What was measured on, and of which versions.
@@ -441,19 +422,18 @@ mod tests {
     }
 
     #[test]
-    fn medians_of_the_last_two_times_stay_with_the_latest_first() {
-        let folder = tempfile::tempdir().unwrap();
-        let scenario = &scenarios::ALL[0];
-        let mut results = Results::default();
-        for cpu in [3.0, 4.0, 5.0, 6.0] {
-            let rows = vec![row("Kafka", &[cpu]), row("Headwater, replicated", &[1.0])];
-            results.add(scenario, 1, Duration::ZERO, rows);
-            results.write(folder.path()).unwrap();
-            results = Results::read(folder.path()).unwrap();
+    fn the_documentation_shows_the_committed_results() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
+        let path = folder.join("benchmarks.md");
+        let document = fs::read_to_string(&path).unwrap();
+        let expected = Results::read(&folder).unwrap().put_into(&document).unwrap();
+        if std::env::var_os("HEADWATER_BLESS").is_some() {
+            return fs::write(path, expected).unwrap();
         }
-        let kafka_to_ours = &scenario.aims[0];
-        assert_eq!(results.earlier(scenario, kafka_to_ours), "5.00, 4.00");
-        assert!(results.summary().contains("| 6.00 × | 5.00, 4.00 | met |"));
+        assert!(
+            document == expected,
+            "docs/benchmarks.md is stale; run `cargo xtask docs`"
+        );
     }
 
     #[test]
@@ -483,7 +463,7 @@ mod tests {
             "{text}"
         );
         assert!(
-            text.contains("| Kafka | 3.50 (3.00 to 4.00) | count |"),
+            text.contains("Kafka: **3.50**") && text.contains("| 3.50 × (3.00 to 4.00) |"),
             "{text}"
         );
         assert!(!text.contains("stale figures"), "{text}");

@@ -226,7 +226,7 @@ pub(crate) const ALL: &[Scenario] = &[
     },
     Scenario {
         id: "S7-1ms",
-        title: "Fan-out to eight readers, sooner",
+        title: "Fan-out to eight readers, linger 1 ms",
         about: "As S7 with linger 1 ms: readers have records sooner, and servers get smaller batches, of which each \
                 costs as much as a large one.",
         work: What::Load(Work::Paced(Paced {
@@ -567,7 +567,7 @@ pub(crate) const ALL: &[Scenario] = &[
     },
     Scenario {
         id: "S9",
-        title: "Partitions that nobody uses",
+        title: "Idle partitions",
         about: "On servers of their own. Ours holds ten times as many as the peers, which take minutes to make \
                 10,000; a stream of NATS is more than a partition, and the nearest that it has. A start counts until \
                 the broker serves (Headwater), answers for the end of every partition (Kafka), takes connections \
@@ -624,7 +624,7 @@ pub(crate) const ALL: &[Scenario] = &[
     },
     Scenario {
         id: "S12",
-        title: "Away with a GiB of log",
+        title: "Restart with 1 GiB of log",
         about: "A server with S1's GiB is killed just after the last ack, starts again, is stopped, and starts again; \
                 then all of it is read back. A start counts as in S9. The kill leaves the page cache as it is. NATS \
                 only unsynced, for a GiB synced message by message takes it half an hour.",
@@ -641,7 +641,7 @@ pub(crate) const ALL: &[Scenario] = &[
     },
     Scenario {
         id: "S10",
-        title: "The tier, beside opendal alone",
+        title: "Tier in a directory",
         about: "1 GiB in segments of 16 MiB on the disk, then uploaded to a directory on the same disk (`tier.url` \
                 fs), each object read back to be verified, the local copies dropped, and all of it read by one \
                 consumer from the beginning. The floor writes and reads the same bytes through opendal's fs alone on \
@@ -677,7 +677,7 @@ pub(crate) const ALL: &[Scenario] = &[
     },
     Scenario {
         id: "S10-s3",
-        title: "The tier over S3, beside opendal alone",
+        title: "Tier over S3",
         about: "S10 on a real S3 server (versitygw on a folder), with which broker and floor talk over HTTP. The server \
                 shares the load's core with our consumer and the reader of the floor over a socket; the first floor has \
                 no reader. Writes are counted by the server's log: objects, their parts, manifests.",

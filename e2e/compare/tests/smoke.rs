@@ -56,7 +56,7 @@ fn a_short_bulk_produce_of_all_systems_has_every_figure_and_is_verified() {
         }
     }
     let document = read(&folder.path().join("benchmarks.md"));
-    assert!(document.contains("## S1: Bulk produce"), "{document}");
+    assert!(document.contains("[S1: Bulk produce]"), "{document}");
     let plot = read(&folder.path().join("benchmarks/S1.svg"));
     assert!(plot.contains("Headwater, replicated"), "{plot}");
 }

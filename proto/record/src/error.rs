@@ -7,7 +7,7 @@ use crate::Compression;
 #[non_exhaustive]
 pub enum RecordError {
     /// There are fewer bytes than the batch, or its fixed header, takes.
-    #[error("batch is cut: {needed} bytes needed, {got} there")]
+    #[error("batch is truncated: {needed} bytes needed, {got} present")]
     Truncated {
         /// Bytes that would be needed to go on.
         needed: usize,

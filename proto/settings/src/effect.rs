@@ -51,31 +51,31 @@ pub fn move_effect(before: &Keeping, after: &Keeping, units: Units) -> Option<Ef
     let (old, new) = (before.local(), after.local());
     match (before.tiering, after.tiering) {
         (true, false) => Some(Effect {
-            says: "turning tiering off: nothing more is uploaded; what is in the tier stays there \
-                   and stays readable until retention takes it; everything newer stays on the \
-                   brokers' disks until retention takes it, which needs the room"
+            says: "turning tiering off: nothing more is uploaded; uploaded records stay readable \
+                   until they expire; newer records stay on the brokers' disks until they expire, \
+                   so the disks need room for them"
                 .to_owned(),
             asks: true,
         }),
         (false, true) => tells(format!(
-            "turning tiering on: sealed segments are uploaded to the tier; their copies on the \
-             brokers' disks go {}, and are read from the tier from then on",
+            "turning tiering on: sealed segments are uploaded to the tier; their local copies are \
+             deleted {}, and are read from the tier from then on",
             copies_go(new, units)
         )),
         _ if old == new => None,
         (false, false) => tells(
-            "tiering is off for this topic, so local retention only counts for what was uploaded \
-             before"
+            "tiering is off for this topic, so local retention only applies to segments uploaded \
+             earlier"
                 .to_owned(),
         ),
         (true, true) if !lowers(new, old) => tells(format!(
-            "copies on the brokers' disks of what is in the tier go {}; they are read from the \
-             tier from then on, and do not come back when this is taken back",
+            "local copies of uploaded segments are deleted {}; they are read from the tier from \
+             then on, and do not come back if you undo this",
             copies_go(new, units)
         )),
         (true, true) => tells(format!(
-            "copies on the brokers' disks of what is in the tier go {}; those that are gone \
-             already do not come back and are read from the tier",
+            "local copies of uploaded segments are deleted {}; copies that are already deleted do \
+             not come back and are read from the tier",
             copies_go(new, units)
         )),
     }
@@ -86,7 +86,7 @@ pub fn delete_effect(before: &Keeping, after: &Keeping, units: Units) -> Option<
     let (old, new) = (before.total(), after.total());
     lowers(old, new).then(|| Effect {
         says: format!(
-            "records are deleted {}, wherever they are; they do not come back when this is taken back",
+            "records are deleted {}, wherever they are; they do not come back if you undo this",
             bounded(new, "they were", "", units)
         ),
         asks: false,
@@ -124,7 +124,7 @@ fn lowers(first: Bounds, second: Bounds) -> bool {
 fn copies_go(bounds: Bounds, units: Units) -> String {
     match bounds {
         (0, _) | (_, 0) => "as soon as they are in the tier".to_owned(),
-        (u64::MAX, u64::MAX) => "only when retention takes the records".to_owned(),
+        (u64::MAX, u64::MAX) => "only when the records expire".to_owned(),
         bounds => bounded(bounds, "the records were", " on a disk", units),
     }
 }
@@ -201,11 +201,11 @@ mod tests {
         assert_eq!(delete_effect(&local(-1), &local(0), UNITS), None);
         let shorter = move_effect(&local(-1), &local(5), UNITS).unwrap().says;
         assert!(
-            shorter.contains("go 5 ms after the records were appended"),
+            shorter.contains("deleted 5 ms after the records were appended"),
             "{shorter}"
         );
-        assert!(shorter.contains("when this is taken back"), "{shorter}");
+        assert!(shorter.contains("if you undo this"), "{shorter}");
         let longer = move_effect(&local(5), &local(-1), UNITS).unwrap().says;
-        assert!(longer.contains("gone already"), "{longer}");
+        assert!(longer.contains("already deleted"), "{longer}");
     }
 }

@@ -55,7 +55,7 @@ macro_rules! topic_settings {
                 field: "retention.size",
                 level: 1,
             }
-            segment_bytes: u64 = 3, "A segment of this size is followed by a new one." {
+            segment_bytes: u64 = 3, "Size at which a new segment is started." {
                 // With less a partition is mostly files; with more, positions would outgrow the 32 bits of an index entry.
                 form: Form::Size(64 << 10, i32::MAX as u64),
                 key: Some("topics.segment_bytes"),
@@ -64,7 +64,7 @@ macro_rules! topic_settings {
                 field: "config.segment_bytes",
                 level: 1,
             }
-            segment_ms: u64 = 4, "A segment of this age is followed by a new one." {
+            segment_ms: u64 = 4, "Age at which a new segment is started." {
                 // More often would fill a directory with small files.
                 form: Form::Time(60_000, TIME_MS_MAX),
                 key: Some("topics.segment_time"),
@@ -73,7 +73,7 @@ macro_rules! topic_settings {
                 field: "config.segment_time",
                 level: 1,
             }
-            durability: Durability = 5, "When a batch counts as stored: on the medium of every in-sync replica, or in the page cache of each." {
+            durability: Durability = 5, "fsync acknowledges a batch once it is on disk, replicated once it is in the page cache." {
                 form: Form::Choice(&["fsync", "replicated"]),
                 key: Some("topics.durability"),
                 default: "fsync",
@@ -81,7 +81,7 @@ macro_rules! topic_settings {
                 field: "durability",
                 level: 1,
             }
-            compression: Compression = 6, "How the broker compresses the batches that it builds itself; batches of clients stay as they are." {
+            compression: Compression = 6, "Codec for batches that the broker builds from plain records." {
                 form: Form::Choice(&["none", "gzip", "snappy", "lz4", "zstd"]),
                 key: Some("topics.compression"),
                 default: "none",
@@ -89,7 +89,7 @@ macro_rules! topic_settings {
                 field: "compression",
                 level: 1,
             }
-            message_bytes_max: u32 = 7, "The largest batch that is accepted, as stored." {
+            message_bytes_max: u32 = 7, "Maximum batch size after compression." {
                 form: Form::Size(1 << 10, MESSAGE_BYTES_MAX),
                 key: Some("topics.message_bytes_max"),
                 default: "1MiB",
@@ -121,7 +121,7 @@ macro_rules! topic_settings {
                 field: "tiering",
                 level: 2,
             }
-            local_retention_ms: Retention = 11, "What is in the tier stays on the disk this long as well. forever: as long as the topic's retention." {
+            local_retention_ms: Retention = 11, "Local copies of uploaded segments are deleted after this time." {
                 form: Form::TimeOrForever(0, TIME_MS_MAX),
                 key: Some("topics.local_retention_time"),
                 default: "1d",
@@ -129,7 +129,7 @@ macro_rules! topic_settings {
                 field: "localRetention.time",
                 level: 2,
             }
-            local_retention_bytes: Retention = 12, "What is in the tier leaves the disk, oldest first, while a partition takes more of it than this." {
+            local_retention_bytes: Retention = 12, "Local copies of uploaded segments are deleted, oldest first, until the partition is below this size." {
                 form: Form::SizeOrUnlimited(0, 1 << 50),
                 key: Some("topics.local_retention_bytes"),
                 default: "unlimited",
@@ -137,7 +137,7 @@ macro_rules! topic_settings {
                 field: "localRetention.size",
                 level: 2,
             }
-            cleanup_policy: CleanupPolicy = 13, "What retention does: delete removes old records. compact is meant for topics of which the newest record of each key counts: retention removes nothing. With compact_and_delete it does." {
+            cleanup_policy: CleanupPolicy = 13, "delete and compact_and_delete apply retention. compact keeps all records, because compaction is not implemented." {
                 form: Form::Choice(&["delete", "compact", "compact_and_delete"]),
                 key: None,
                 default: "delete",

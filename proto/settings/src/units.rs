@@ -1,4 +1,4 @@
-//! Sizes and times as people write them, and back. `docs/configuration.md` describes the grammar.
+//! Sizes and times as people write them, and back. `docs/reference/configuration.md` describes the grammar.
 
 /// Units of time with their milliseconds. What is shown takes the first that fits.
 const TIME_UNITS: [(&str, u64); 7] = [

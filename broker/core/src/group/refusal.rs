@@ -19,15 +19,15 @@ use crate::reason::Reason;
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum Refusal {
     /// Another broker coordinates the group, or the one that does is still reading its records.
-    #[error("this broker does not coordinate the group at the moment; look who does and ask again")]
+    #[error("this broker is not the group's coordinator; look up the coordinator and retry")]
     NotCoordinator,
     /// The disk guard refuses new records.
-    #[error("storage is full: groups cannot change; make room, and ask again")]
+    #[error("storage is full: groups cannot change; free disk space and retry")]
     StorageFull,
     /// No such member.
     #[error(
-        "group {group:?} has no member {member:?}: it left, or gave no sign of life for its session \
-         timeout, or did not give up a partition in time; join again"
+        "group {group:?} has no member {member:?}: it left, its session timed out, or it did not \
+         release a partition in time; join again"
     )]
     UnknownMember {
         /// The group.
@@ -50,8 +50,8 @@ pub enum Refusal {
     },
     /// Another member has taken over the static name.
     #[error(
-        "member {current:?} has taken over the static name {instance:?}; give each running consumer a \
-         static name of its own"
+        "member {current:?} has taken over the static name {instance:?}; give each running \
+         consumer a unique static name"
     )]
     FencedInstance {
         /// The static name.
@@ -61,8 +61,8 @@ pub enum Refusal {
     },
     /// The partition has changed hands since the member read it.
     #[error(
-        "partition {partition} of {topic} was read under epoch {epoch}, and others had it before \
-         epoch {since}; go on from the committed offset"
+        "partition {partition} of {topic} was read under epoch {epoch}, but was reassigned before \
+         epoch {since}; resume from the committed offset"
     )]
     StaleEpoch {
         /// The topic.
@@ -76,8 +76,8 @@ pub enum Refusal {
     },
     /// The partition is not the member's.
     #[error(
-        "partition {partition} of {topic} is not assigned to member {member:?}; commit only what the \
-         assignment names"
+        "partition {partition} of {topic} is not assigned to member {member:?}; commit only \
+         assigned partitions"
     )]
     NotAssigned {
         /// The topic.
@@ -144,8 +144,8 @@ pub enum Refusal {
     },
     /// The group has members of the other kind.
     #[error(
-        "group {group:?} has members that divide partitions in another way: those of Kafka clients and others cannot \
-         share a group; stop them first, or choose another group"
+        "group {group:?} uses another protocol: Kafka clients and gRPC clients cannot share a \
+         group; stop its members first, or choose another group"
     )]
     OtherKind {
         /// The group.
@@ -153,8 +153,9 @@ pub enum Refusal {
     },
     /// The members of a classic group have no way of dividing in common.
     #[error(
-        "the members of group {group:?} divide partitions as {protocol_type:?} and have none of {protocols:?} in \
-         common; give all of them the same assignors (partition.assignment.strategy)"
+        "the members of group {group:?} use protocol type {protocol_type:?} and have none of \
+         {protocols:?} in common; give all of them the same assignors \
+         (partition.assignment.strategy)"
     )]
     NoCommonProtocol {
         /// The group.
@@ -165,14 +166,14 @@ pub enum Refusal {
         protocols: Vec<String>,
     },
     /// Members are asked to join again.
-    #[error("the members of group {group:?} are asked to join again; do so")]
+    #[error("group {group:?} is rebalancing; join again")]
     RebalanceInProgress {
         /// The group.
         group: GroupKey,
     },
     /// The group has gone on without the member.
     #[error(
-        "member {member:?} speaks of generation {}, the present one is {}; join again", generation.0, current.0
+        "member {member:?} sent generation {}, the current one is {}; join again", generation.0, current.0
     )]
     OtherGeneration {
         /// The member.
@@ -183,7 +184,9 @@ pub enum Refusal {
         current: GenerationId,
     },
     /// Nobody has the static name.
-    #[error("group {group:?} has no member with the static name {instance:?}; look at its members")]
+    #[error(
+        "group {group:?} has no member with the static name {instance:?}; describe the group to list its members"
+    )]
     UnknownInstance {
         /// The group.
         group: GroupKey,
@@ -240,8 +243,8 @@ pub enum Refusal {
     },
     /// The coordinator's groups take all that they may.
     #[error(
-        "the groups of this coordinator take {bytes} bytes, at most {bytes_max} are allowed; delete \
-         groups that nobody needs"
+        "the groups of this coordinator take {bytes} bytes, at most {bytes_max} are allowed; \
+         delete unused groups"
     )]
     TooManyGroups {
         /// What they take.

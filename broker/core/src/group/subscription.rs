@@ -43,7 +43,7 @@ pub enum SubscriptionError {
         bytes: usize,
     },
     /// The pattern is no regular expression.
-    #[error("the pattern is no regular expression: {reason}")]
+    #[error("the pattern is not a regular expression: {reason}")]
     Pattern {
         /// Where it goes wrong.
         reason: String,

@@ -57,13 +57,13 @@ pub enum MetadataError {
         known: u64,
     },
     /// New metadata was to be made where there is some.
-    #[error("{} is there already; give an empty data directory", path.display())]
+    #[error("{} already exists; give an empty data directory", path.display())]
     Exists {
         /// The file, relative to the data directory.
         path: PathBuf,
     },
     /// An earlier write of the metadata or the identity failed, and what is on the disk is not known any more.
-    #[error("the metadata takes nothing more after an earlier I/O error; restart the broker")]
+    #[error("the metadata accepts no changes after an earlier I/O error; restart the broker")]
     Failed,
 }
 

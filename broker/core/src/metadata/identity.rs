@@ -29,9 +29,9 @@ const POISONED: &str = "poisoned";
 /// What holds data that only its identity makes sense of.
 const DATA_DIRS: [&str; 3] = ["metadata", "topics", "marks"];
 
-const REMEDY: &str = "nobody can tell whose data this is, so the broker does not start: restore \
-    the file from a copy of this very data directory, or keep the directory for rescue and start \
-    with an empty one";
+const REMEDY: &str = "the owner of this data is unknown, so the broker does not start: restore \
+                      the file from a copy of this data directory, or keep the directory for \
+                      rescue and start with an empty one";
 
 /// What opening the data directory found. All but `created` and `clean` is found again at every
 /// start until a registration was confirmed.

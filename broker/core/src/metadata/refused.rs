@@ -47,7 +47,7 @@ pub enum Refused {
         id: TopicId,
     },
     /// That id is, or was, another topic's.
-    #[error("topic id {id} is in use; draw another")]
+    #[error("topic id {id} is in use; generate another")]
     TopicIdUsed {
         /// The id.
         id: TopicId,
@@ -136,8 +136,8 @@ pub enum Refused {
     },
     /// The data directory was a broker that is retired.
     #[error(
-        "this data directory was broker {broker}, which has left the cluster for good; start with an empty one to join \
-         again"
+        "this data directory was broker {broker}, which was decommissioned; start with an empty \
+         one to join again"
     )]
     BrokerRetired {
         /// Its id.
@@ -163,8 +163,9 @@ pub enum Refused {
     },
     /// Another data directory is registered under that node name.
     #[error(
-        "node name {node_name} belongs to broker {broker} with another data directory; give this \
-         broker its own name, or the directory back, or replace broker {broker} if its disk is lost"
+        "node name {node_name} belongs to broker {broker} with another data directory; use \
+         another node name, restore the original directory, or replace broker {broker} if its \
+         disk is lost"
     )]
     NodeNameTaken {
         /// The name.
@@ -195,7 +196,7 @@ pub enum Refused {
     },
     /// Not every broker knows a feature level.
     #[error(
-        "feature level {asked} is above {known}, which is what every broker knows; upgrade them"
+        "feature level {asked} is above {known}, the highest that all brokers support; upgrade them"
     )]
     FeatureLevelUnknown {
         /// What was asked for.

@@ -242,7 +242,7 @@ pub enum Refusal {
         ahead_ms_max: u64,
     },
     /// The log does not end where the client expects.
-    #[error("the next offset is {actual}, expected was {expected}")]
+    #[error("the next offset is {actual}, the request expected {expected}")]
     OffsetMismatch {
         /// What the client expected.
         expected: Offset,
@@ -259,7 +259,7 @@ pub enum Refusal {
         current_epoch: i16,
     },
     /// A sequence number was left out or repeated beyond the window.
-    #[error("sequence {got} is out of order, expected is {expected}")]
+    #[error("sequence {got} is out of order, expected {expected}")]
     OutOfOrder {
         /// The next sequence.
         expected: i32,
@@ -288,7 +288,7 @@ pub enum Refusal {
         max: usize,
     },
     /// Fewer replicas are in sync than the topic demands.
-    #[error("{in_sync} replicas are in sync, the topic demands {min}")]
+    #[error("{in_sync} replicas are in sync, the topic requires {min}")]
     NotEnoughReplicas {
         /// How many are.
         in_sync: usize,
@@ -312,8 +312,8 @@ pub enum Refusal {
     /// The batch may or may not survive: storage failed after it was written, or another broker has
     /// taken over.
     #[error(
-        "storage failed or another broker took over while the batch was on its way; \
-         whether it is kept is unknown"
+        "storage failed or the leader changed while the batch was in flight; the batch may or may \
+         not be stored"
     )]
     OutcomeUnknown,
 }

@@ -17,14 +17,14 @@ pub(super) fn findings(image: &Image, quorum: &Status) -> Vec<Finding> {
     if quorum.leader.is_none() {
         let voters = quorum.voters.present.len();
         let message = format!(
-            "the brokers that decide on the metadata have no leader; {} of {voters} are needed",
+            "the metadata quorum has no leader; {} of {voters} are needed",
             voters / 2 + 1
         );
         findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
     }
     for broker in image.brokers().filter(|broker| broker.fenced) {
         let message = format!(
-            "broker {} is down or cannot be reached, or opens its log; others lead in its place",
+            "broker {} is down, unreachable or still starting; other brokers lead its partitions",
             broker.id
         );
         let name = broker.node_name.clone();
@@ -33,7 +33,7 @@ pub(super) fn findings(image: &Image, quorum: &Status) -> Vec<Finding> {
     for broker in image.brokers().filter(|broker| broker.duty != Duty::Full) {
         let does = match broker.duty {
             Duty::Leaving => format!(
-                "leaves the cluster; it holds {} replicas still",
+                "is leaving the cluster; it still holds {} replicas",
                 broker.replicas
             ),
             Duty::Drained | Duty::Full => "is drained".to_owned(),
@@ -62,7 +62,7 @@ pub(super) fn findings(image: &Image, quorum: &Status) -> Vec<Finding> {
     findings.extend(partitions(
         image,
         Reason::TooFewInSync,
-        "with fewer replicas in sync than their topics demand, which take no records with acks=all",
+        "with fewer replicas in sync than their topics require, which reject writes with acks=all",
         too_few,
     ));
     findings.extend(partitions(

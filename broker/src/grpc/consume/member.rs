@@ -178,7 +178,7 @@ impl Member {
         let epoch = GroupEpoch(u64::try_from(epoch).unwrap_or_default());
         if epoch > self.told {
             let message = format!(
-                "{epoch} is none that this stream was told; the latest is {}",
+                "{epoch} was never sent on this stream; the latest is {}",
                 self.told
             );
             return Err(BrokerError::invalid("heartbeat.epoch", message));

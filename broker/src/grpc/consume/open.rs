@@ -158,7 +158,7 @@ fn assignor(assignor: i32) -> Result<Assignor, BrokerError> {
         Ok(v1::Assignor::Range) => Ok(Assignor::Range),
         Ok(v1::Assignor::RoundRobin) => Ok(Assignor::RoundRobin),
         Err(_) => {
-            let message = format!("{assignor} is none of 0 to 3");
+            let message = format!("{assignor} is not in the range 0 to 3");
             Err(BrokerError::invalid("assignor", message))
         }
     }

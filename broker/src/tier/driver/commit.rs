@@ -78,7 +78,7 @@ async fn propose(
         return Err(error.to_string());
     }
     if tier.fence.is_stale(clock.now().monotonic_ms) {
-        return Err("the look for another owner took too long".to_owned());
+        return Err("the ownership check took too long".to_owned());
     }
     let heads = proposals.iter().map(|proposal| TierHeadCommit {
         partition: proposal.key,

@@ -113,7 +113,7 @@ impl Driver {
             true => Ok(()),
             false => Err(not_now(
                 &tier.url,
-                "the store has not shown yet that it keeps what is written once, and that the tier is this broker's",
+                "the object store has not passed the conditional write and ownership checks yet",
             )),
         }
     }

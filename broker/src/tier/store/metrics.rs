@@ -53,40 +53,40 @@ impl StoreMetrics {
     pub fn register(&self, ours: &mut Registry) {
         ours.register(
             "tier_requests",
-            "Calls of the tier's store, by operation",
+            "Object store calls, by operation",
             self.requests.clone(),
         );
         ours.register(
             "tier_request_errors",
-            "Calls of the tier's store that failed, by operation and reason",
+            "Failed object store calls, by operation and reason; includes expected misses",
             self.errors.clone(),
         );
         ours.register_with_unit(
             "tier_request_duration",
-            "Time of a call of the tier's store with all its attempts, by operation",
+            "Duration of an object store call including retries, by operation",
             Unit::Seconds,
             self.request_seconds.clone(),
         );
         ours.register_with_unit(
             "tier_sent",
-            "Handed to the tier's store",
+            "Bytes sent to the object store",
             Unit::Bytes,
             self.sent_bytes.clone(),
         );
         ours.register_with_unit(
             "tier_received",
-            "Read from the tier's store",
+            "Bytes read from the object store",
             Unit::Bytes,
             self.received_bytes.clone(),
         );
         ours.register(
             "tier_retries",
-            "Requests to the tier's store that were tried again",
+            "Retried object store requests",
             self.retries.clone(),
         );
     }
 
-    pub(super) fn observe(
+    pub(crate) fn observe(
         &self,
         operation: &'static str,
         elapsed: Duration,

@@ -36,8 +36,8 @@ async fn check(
         Err(error) if error.kind == StoreErrorKind::Exists => {}
         Err(error) => return Err(error),
         Ok(()) => {
-            let detail = "it has written over an object that was to be kept (it ignores If-None-Match), so that two \
-                          brokers could undo each other's work: a tier needs a store with conditional writes";
+            let detail = "the store overwrote an existing object (it ignores If-None-Match): a \
+                          tier needs a store with conditional writes";
             return Err(StoreError::new(
                 StoreErrorKind::Unsupported,
                 "put",
@@ -47,8 +47,7 @@ async fn check(
         }
     }
     if store.read(key, 0..first.len() as u64).await? != *first {
-        let detail =
-            "it does not give back what was written: is there a cache or proxy in front of it?";
+        let detail = "the store returned different bytes than were written: is there a cache or proxy in front of it?";
         return Err(StoreError::new(
             StoreErrorKind::Unsupported,
             "read",
@@ -61,8 +60,9 @@ async fn check(
     match store.read(&keys::fence(cluster), 0..1).await {
         Err(error) if error.kind == StoreErrorKind::NotFound => Ok(()),
         Err(mut error) if error.kind == StoreErrorKind::Denied => {
-            error.detail += "; it denies an object that is not there, as S3 does to those who may not list the bucket: \
-                             grant s3:ListBucket, for some servers without a condition";
+            error.detail += "; the store denies access to a missing object, as S3 does without \
+                             list permission: grant s3:ListBucket, for some servers without a \
+                             condition";
             Err(error)
         }
         read => read.map(drop),

@@ -198,7 +198,7 @@ impl Source {
                 }
                 (StoreErrorKind::Unavailable | StoreErrorKind::NoStore, Some(proxy)) => {
                     error.detail += &format!(
-                        "; it is asked through the proxy {proxy}, as HTTP_PROXY, HTTPS_PROXY and NO_PROXY have it"
+                        "; requests go through the proxy {proxy}, set by HTTP_PROXY, HTTPS_PROXY and NO_PROXY"
                     );
                 }
                 _ => {}

@@ -61,8 +61,8 @@ impl StoreUrl {
                 Ok(StoreUrl::Fs { dir })
             }
             ("s3" | "gcs" | "azblob", rest) => Parts::parse(&given, scheme, rest)?.into_url(scheme),
-            ("memory", _) => bail!("tier.url: {given} has something behind memory:; write memory:"),
-            _ => bail!("tier.url: {given} is no store known here; write one of {FORMS}"),
+            ("memory", _) => bail!("tier.url: {given} has text after memory:; write memory:"),
+            _ => bail!("tier.url: {given} has an unknown scheme; write one of {FORMS}"),
         }
     }
 }
@@ -345,7 +345,7 @@ mod tests {
             "s3://b?endpoint=http://host/?sig=hunter2",
             "without user and password",
         );
-        refused("s4://b?secret=hunter2", "no store known here");
+        refused("s4://b?secret=hunter2", "unknown scheme");
     }
 
     #[test]

@@ -6,23 +6,23 @@ use super::operation::{OperationArgs, Until, carry_out};
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
 
-/// Take brokers out of service, and replace them
+/// Drain, decommission or replace brokers
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Let others lead what a broker leads, and give it no new replicas; it stays in sync
+    /// Move leadership off a broker and stop placing new replicas on it
     Drain(Args),
-    /// End a drain, or stop a decommission that is not done
+    /// Undo a drain or cancel a decommission
     Undrain(Args),
-    /// Move a broker's replicas to others and have it leave the cluster, for good
+    /// Move all replicas off a broker and remove it permanently
     Decommission(Args),
-    /// Give the replicas of a broker whose disk is lost to another one
+    /// Reassign the replicas of a broker whose disk is lost
     Replace(ReplaceArgs),
 }
 
 /// A broker, and how to go about it.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Its id: headwater cluster brokers
+    /// Broker id, as listed by `headwater cluster brokers`
     broker: i32,
     #[command(flatten)]
     operation: OperationArgs,
@@ -33,10 +33,10 @@ pub(crate) struct Args {
 pub(crate) struct ReplaceArgs {
     /// Id of the broker whose disk is lost
     broker: i32,
-    /// Id of the broker that takes its place [default: the one with the same name, or the only empty one]
+    /// Id of the new broker [default: the one with the same name, or the only empty one]
     #[arg(long, value_name = "ID")]
     by: Option<i32>,
-    /// Go on where nobody else has a complete copy of a partition; its records are lost
+    /// Continue even if the lost disk held a partition's last complete copy
     #[arg(long)]
     accept_loss: bool,
     #[command(flatten)]
@@ -54,12 +54,12 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             carry_out(&what, &operation, place, until, drain).await
         }
         Command::Undrain(Args { broker, operation }) => {
-            let what = format!("have broker {broker} lead again");
+            let what = format!("undrain broker {broker}");
             let undrain = async |only_look| admin.undrain_broker(broker, only_look).await;
             carry_out(&what, &operation, place, Until::Moved, undrain).await
         }
         Command::Decommission(Args { broker, operation }) => {
-            let what = format!("decommission broker {broker}, for good");
+            let what = format!("decommission broker {broker} permanently");
             let leave = async |only_look| admin.decommission_broker(broker, only_look).await;
             carry_out(&what, &operation, place, Until::Gone(broker), leave).await
         }
@@ -85,18 +85,18 @@ async fn replace(args: ReplaceArgs, (session, admin): (&Session, &Admin)) -> Out
         let next = "start a broker with an empty data directory, under the old one's name or another; then run this again";
         if !operation.dry_run {
             let question = format!(
-                "nobody can take the place of broker {broker} yet; have it give up its name, for good?"
+                "broker {broker} has no replacement yet; release its node name permanently?"
             );
             session.talk.confirm(&question, operation.yes)?;
             replace(false).await.map_err(failed)?;
             session
                 .talk
-                .note(format!("broker {broker} has given up its name"));
+                .note(format!("broker {broker} has released its node name"));
         }
         session.talk.note(format!("next: {next}"));
         return Ok(());
     }
-    let what = format!("replace broker {broker} by broker {successor}, for good");
+    let what = format!("replace broker {broker} by broker {successor} permanently");
     let replace = async |only_look| Ok(replace(only_look).await?.plan.unwrap_or_default());
     let place = (session, admin);
     carry_out(&what, &operation, place, Until::Gone(broker), replace).await

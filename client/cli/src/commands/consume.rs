@@ -21,16 +21,16 @@ const OUTPUT_BYTES: usize = 256 << 10;
 
 const EXAMPLES: &str = "\
 Examples:
-  headwater consume orders                        everything that is there now
-  headwater consume orders -f --from end          what comes from now on
+  headwater consume orders                        all existing records
+  headwater consume orders -f --from end          only new records
   headwater consume orders --from -5              the newest five
   headwater consume orders --from @-1h            the last hour
-  headwater consume orders -f --until @18:00      what is there, and what comes until then
+  headwater consume orders -f --until @18:00      existing and new records until 18:00
   headwater consume orders --from @2013-01-01T12:00-05:00 --until @2013-01-02
-  headwater consume orders -g billing             as a member of a group, from its place on
+  headwater consume orders -g billing             as a member of a group
   headwater consume orders -p 3 --from 100 --until 200
   headwater consume orders -o template='{key}\\t{offset}'
-  headwater consume orders -o ndjson > orders.ndjson   (produce --format ndjson takes it back)
+  headwater consume orders -o ndjson > orders.ndjson   (produce --format ndjson reads it)
 
 Templates: {topic} {partition} {offset} {key} {value} {time} {timestamp_ms} {headers}
 {header:NAME}, and \\n \\t \\0 \\\\ {{ }}.";
@@ -42,8 +42,7 @@ pub(crate) struct Args {
     /// `name` or `namespace/name`; several may be given
     #[arg(required = true, value_name = "TOPIC")]
     topics: Vec<String>,
-    /// Read as a member of this group: go on at its place, share the partitions with its other
-    /// members, and wait for new records. `--from` is where a new group begins
+    /// Join this consumer group and wait for new records. `--from` applies only without committed offsets
     #[arg(
         short,
         long,
@@ -51,30 +50,30 @@ pub(crate) struct Args {
         conflicts_with_all = ["follow", "until", "partitions"]
     )]
     group: Option<String>,
-    /// Wait for new records instead of ending at what is there now
+    /// Keep waiting for new records
     #[arg(short, long)]
     follow: bool,
-    /// Where to start: begin, end, -N (the newest N), @TIME, or an offset
+    /// Start position: begin, end, -N (the newest N), @TIME, or an offset
     #[arg(
         long,
-        value_name = "PLACE",
+        value_name = "POSITION",
         default_value = "begin",
         allow_hyphen_values = true
     )]
     from: From,
-    /// Where to end: end, @TIME, or an offset; what stands there is not read
-    #[arg(long, value_name = "PLACE", allow_hyphen_values = true)]
+    /// End position (exclusive): end, @TIME, or an offset
+    #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
     until: Option<Until>,
     /// Only these partitions; may be repeated
     #[arg(short, long = "partition", value_name = "N")]
     partitions: Vec<u32>,
-    /// Stop after so many records
+    /// Stop after this many records
     #[arg(long, value_name = "N", value_parser = parse_count)]
     max: Option<u64>,
-    /// Form of a record: text (its value), pretty, json, ndjson, template=…
+    /// Output format: text (its value), pretty, json, ndjson, template=…
     #[arg(short, long, value_name = "FORMAT", default_value = "text")]
     output: RecordFormat,
-    /// Text for no key or no value, in text and templates
+    /// Text printed for a null key or value
     #[arg(
         long,
         value_name = "TEXT",
@@ -91,10 +90,10 @@ pub(crate) struct TailArgs {
     /// `name` or `namespace/name`; several may be given
     #[arg(required = true, value_name = "TOPIC")]
     topics: Vec<String>,
-    /// Where to start: -N (the newest N), begin, end, @TIME, or an offset
+    /// Start position: -N (the newest N), begin, end, @TIME, or an offset
     #[arg(
         long,
-        value_name = "PLACE",
+        value_name = "POSITION",
         default_value = "-10",
         allow_hyphen_values = true
     )]
@@ -102,10 +101,10 @@ pub(crate) struct TailArgs {
     /// Only these partitions; may be repeated
     #[arg(short, long = "partition", value_name = "N")]
     partitions: Vec<u32>,
-    /// Stop after so many records
+    /// Stop after this many records
     #[arg(long, value_name = "N", value_parser = parse_count)]
     max: Option<u64>,
-    /// Form of a record: pretty, text, json, ndjson, template=…
+    /// Output format: pretty, text, json, ndjson, template=…
     #[arg(short, long, value_name = "FORMAT", default_value = "pretty")]
     output: RecordFormat,
 }
@@ -115,7 +114,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let follow = args.follow;
     let (outcome, shown) = consume(args, session).await?;
     if outcome.is_ok() && shown.records == 0 && !follow && std::io::stdout().is_terminal() {
-        session.talk.note("no records there; -f waits for new ones");
+        session.talk.note("no records found; -f waits for new ones");
     }
     if session.verbose > 0 {
         session.talk.note(shown.summary());

@@ -17,16 +17,16 @@ use crate::units::{parse_duration, show_duration};
 /// Between two looks of `--wait`.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Look at every step between this machine and a stored record
+/// Diagnose the connection to a cluster, step by step
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The last steps create a topic of their own with one partition, write a record, read it back and
-delete the topic. --read-only leaves them out.")]
+The last steps create a temporary topic with one partition, write a record, read it back and
+delete the topic. --read-only skips them.")]
 pub(crate) struct Args {
     /// Write nothing
     #[arg(long)]
     read_only: bool,
-    /// Look again until every step succeeds, for at most this long
+    /// Retry until every step succeeds, for at most this long
     #[arg(long, value_name = "TIME", value_parser = parse_duration)]
     wait: Option<Duration>,
     #[command(flatten)]
@@ -210,8 +210,7 @@ async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<((), Strin
 }
 
 async fn cluster(session: &Session, endpoint: &str) -> Outcome<(Client, String)> {
-    let fix = "something answers there, but not as a Headwater broker: check the port (clients \
-               use 7650)";
+    let fix = "the server is not a Headwater broker: check the port (clients use 7650)";
     let failed = |error: Error| Failure::from_client("ask the cluster", &error).fix(fix);
     let client = Client::connect(session.client_config(endpoint))
         .await

@@ -7,7 +7,7 @@ use crate::session::Session;
 /// What a list is of.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(crate) struct ListArgs {
-    /// Of all namespaces, also if the context has one
+    /// Include all namespaces
     #[arg(short = 'A', long)]
     all_namespaces: bool,
     #[command(flatten)]
@@ -19,7 +19,7 @@ impl ListArgs {
     pub(crate) fn namespace(self, session: &Session, target: Target) -> Option<String> {
         let namespace = target.namespace.filter(|_| !self.all_namespaces)?;
         if session.namespace_flag().is_none() {
-            let note = format!("of namespace {namespace} alone; -A lists all");
+            let note = format!("showing only namespace {namespace}; -A lists all");
             session.talk.note(note);
         }
         Some(namespace)

@@ -22,13 +22,13 @@ const ROWS_MAX: usize = 40;
 /// Flags of all operations.
 #[derive(Debug, clap::Args)]
 pub(crate) struct OperationArgs {
-    /// Show what moves and change nothing
+    /// Show the plan and change nothing
     #[arg(long)]
     pub(super) dry_run: bool,
-    /// Do not ask
+    /// Skip confirmation
     #[arg(short, long)]
     pub(super) yes: bool,
-    /// Return when it is done, and say how far it is meanwhile
+    /// Wait for completion and show progress
     #[arg(long)]
     wait: bool,
     #[command(flatten)]
@@ -63,8 +63,7 @@ pub(crate) async fn carry_out(
     session.talk.confirm(&format!("{what}?"), args.yes)?;
     operate(false).await.map_err(failed)?;
     if !args.wait {
-        let text =
-            "it goes on by itself; `headwater cluster partitions --moving` shows how far it is";
+        let text = "the operation continues in the background; `headwater cluster partitions --moving` shows its progress";
         session.talk.note(text);
         return Ok(());
     }

@@ -7,10 +7,10 @@ use crate::failure::{Failure, Outcome};
 use crate::output::{Answer, OutputArgs, facts, print};
 use crate::session::Session;
 
-/// Show the brokers that decide on topics, leaders and groups
+/// Show the metadata quorum
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Who leads the quorum, and who votes
+    /// Show the quorum's leader and voters
     Status(#[command(flatten)] OutputArgs),
 }
 

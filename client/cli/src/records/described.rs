@@ -129,7 +129,7 @@ fn timestamp<E: Error>(raw: &RawValue) -> Result<Option<i64>, E> {
     };
     let unread = || {
         E::custom(format!(
-            "{} is no timestamp; write 2013-01-01T12:00:00-05:00, or milliseconds since 1970",
+            "{} is not a timestamp; write 2013-01-01T12:00:00-05:00, or milliseconds since 1970",
             raw.get()
         ))
     };
@@ -296,7 +296,7 @@ mod tests {
         );
         for time in ["\"2013-01-01T12:00:00\"", "\"noon\"", "1357059600.5", "{}"] {
             let error = read(&format!("{{\"timestamp\":{time},\"value\":1}}")).unwrap_err();
-            assert!(error.contains("is no timestamp"), "{time}: {error}");
+            assert!(error.contains("is not a timestamp"), "{time}: {error}");
         }
     }
 

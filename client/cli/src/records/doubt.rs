@@ -7,7 +7,7 @@ use super::input::{Fault, Input};
 pub(super) fn refuse_document(first_line: &[u8]) -> Result<(), Fault> {
     let (why, fix) = match first_line.trim_ascii() {
         b"{" | b"[" => (
-            "JSON begins there that goes on in the next lines",
+            "a JSON value starts there and spans several lines",
             "--format json sends each JSON value as one record, --format text each line",
         ),
         line if line.starts_with(b"<?xml") && line.ends_with(b"?>") => (
@@ -32,7 +32,7 @@ pub(super) fn note_described(first_value: &[u8], input: &mut Input<'_>) {
         && serde_json::from_slice::<Described>(first_value).is_ok()
     {
         input.note(
-            "the input describes records and is stored as it stands; --format ndjson stores the \
+            "the input describes records and is stored unchanged; --format ndjson stores the \
              records that it describes",
         );
     }

@@ -38,7 +38,7 @@ impl FromStr for RecordFormat {
             _ => match text.strip_prefix("template=") {
                 Some(template) => template.parse().map(RecordFormat::Template),
                 None => Err(format!(
-                    "{text:?} is no form of a record; there are text, pretty, json, ndjson and \
+                    "{text:?} is not an output format; formats are text, pretty, json, ndjson and \
                      template='{{key}} {{value}}'"
                 )),
             },

@@ -85,7 +85,7 @@ impl FromStr for Template {
                     chars.next();
                     text.push(char);
                 }
-                '}' => return Err("a } stands alone; write }} for a brace".to_owned()),
+                '}' => return Err("unmatched }; write }} for a brace".to_owned()),
                 '{' => {
                     let name: String =
                         std::iter::from_fn(|| chars.next_if(|next| *next != '}')).collect();
@@ -129,7 +129,7 @@ fn escape(char: Option<char>) -> Result<char, String> {
         Some('0') => Ok('\0'),
         Some('\\') => Ok('\\'),
         Some(other) => Err(format!(
-            "\\{other} is no escape; there are \\n \\t \\r \\0 \\\\"
+            "\\{other} is not an escape; escapes are \\n \\t \\r \\0 \\\\"
         )),
         None => Err("it ends in a single \\; write \\\\ for a backslash".to_owned()),
     }
@@ -147,7 +147,7 @@ fn field(name: &str) -> Result<Part, String> {
         "headers" => Ok(Part::Headers),
         _ => match name.strip_prefix("header:") {
             Some(header) => Ok(Part::Header(header.to_owned())),
-            None => Err(format!("{{{name}}} is no field; there are {FIELDS}")),
+            None => Err(format!("{{{name}}} is not a field; fields are {FIELDS}")),
         },
     }
 }

@@ -9,16 +9,16 @@ use crate::broker::interrupt;
 use crate::support::{Run, program, run, run_with_input};
 
 /// Ends with the test, and its brokers with it.
-struct Cluster {
+pub(crate) struct Cluster {
     child: Child,
     stdout: BufReader<ChildStdout>,
-    endpoint: String,
+    pub(crate) endpoint: String,
     /// Processes of the brokers.
     brokers: Vec<String>,
 }
 
 impl Cluster {
-    fn start(dir: &Path) -> Cluster {
+    pub(crate) fn start(dir: &Path) -> Cluster {
         let mut child = program()
             .args(["cluster", "start", "--data-dir"])
             .arg(dir)
@@ -68,7 +68,7 @@ impl Drop for Cluster {
 }
 
 /// Brokers keep the ports of their files: here free ones, for other tests run beside this one.
-fn choose_ports(dir: &Path, brokers: usize) {
+pub(crate) fn choose_ports(dir: &Path, brokers: usize) {
     let listeners: Vec<_> = (0..brokers * 4)
         .map(|_| TcpListener::bind("127.0.0.1:0").expect("a port is free"))
         .collect();
@@ -138,7 +138,7 @@ fn a_cluster_on_one_machine_survives_a_broker_and_stops_with_ctrl_c() {
     assert!(killed.expect("there is a kill").success());
     let said = cluster.line();
     assert!(
-        said.contains("broker-1 has ended; the others go on"),
+        said.contains("broker-1 has ended; the others keep running"),
         "{said}"
     );
     run_with_input(&produce, lines.as_bytes()).exits(0);

@@ -99,7 +99,7 @@ fn a_topic_that_is_not_there_yet_is_told_of_and_waited_for() {
     let mut note = String::new();
     let mut stderr = BufReader::new(member.stderr.take().expect("it is piped"));
     stderr.read_line(&mut note).expect("it is text");
-    assert!(note.contains("no topic default/later yet"), "{note}");
+    assert!(note.contains("default/later does not exist yet"), "{note}");
     broker.run(&["topic", "create", "later"]).exits(0);
     broker
         .run_with_input(&["produce", "later"], b"hello\n")

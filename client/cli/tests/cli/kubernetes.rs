@@ -465,7 +465,9 @@ fn commands_that_use_an_imported_cluster_open_a_tunnel_of_their_own() {
     api.run(&["context", "import", "demo"]).exits(0);
     api.run(&["topic", "create", "orders"]).exits(0);
     let names = api.run(&["topic", "list", "-o", "name"]).exits(0);
-    let names = names.says("of namespace shop alone; -A lists all").stdout;
+    let names = names
+        .says("showing only namespace shop; -A lists all")
+        .stdout;
     assert_eq!(names, "shop/orders\n");
     let names = api.run(&["topic", "list", "-A", "-o", "name"]).exits(0);
     assert_eq!(names.stdout, "default/flights\nshop/orders\n");

@@ -5,6 +5,8 @@ mod api_server;
 mod broker;
 #[cfg(feature = "embedded")]
 mod cluster;
+#[cfg(all(feature = "embedded", feature = "kubernetes"))]
+mod documents;
 mod golden;
 #[cfg(feature = "embedded")]
 mod groups;

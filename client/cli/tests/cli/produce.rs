@@ -46,7 +46,7 @@ fn a_refused_record_is_named_and_exactly_those_before_it_are_stored() {
             .exits(5)
             .says("line 1500: ")
             .says("TIMESTAMP_AHEAD")
-            .says("the first 1,499 lines are stored, and nothing behind")
+            .says("the first 1,499 lines are stored, and nothing after")
             .says("--skip 1499");
         assert_eq!(numbers(&broker), (1..1500).collect::<Vec<_>>());
         let go_on = [&produce[..], &["--skip", "1499"]].concat();
@@ -80,7 +80,7 @@ fn a_record_that_is_too_large_leaves_those_before_it() {
             .run_with_input(&["produce", "t", "--compression", codec], &input)
             .exits(5)
             .says("line 101: ")
-            .says("the first 100 lines are stored, and nothing behind");
+            .says("the first 100 lines are stored, and nothing after");
     }
     let twice = (1..=100).flat_map(|number| [number; 2]);
     assert_eq!(numbers(&broker), twice.collect::<Vec<_>>());
@@ -96,7 +96,7 @@ fn records_before_a_line_that_cannot_be_read_are_stored_and_it_is_said() {
         .run_with_input(&["produce", "t", "--format", "ndjson"], &input)
         .exits(5)
         .says("cannot read line 5001 of stdin")
-        .says("the first 5,000 lines are stored, and nothing behind")
+        .says("the first 5,000 lines are stored, and nothing after")
         .says("--skip 5000");
     assert_eq!(numbers(&broker), [1; 5000]);
 }

@@ -14,10 +14,10 @@ fn adopting_wants_a_yes_and_a_cluster_is_a_uuid() {
     run(&[&restore[..], &["--adopt"]].concat())
         .exits(2)
         .says("add --yes")
-        .says("for good");
+        .says("permanently");
     run(&[&restore[..], &["--cluster", "mine"]].concat())
         .exits(2)
-        .says("no UUID of a cluster");
+        .says("not a cluster UUID");
     run(&restore).exits(1).says("there is no directory");
     assert!(!tier.exists(), "a wrong URL makes nothing");
     std::fs::create_dir(&tier).expect("it can be made");
@@ -42,8 +42,8 @@ fn releasing_wants_a_yes_and_a_hold_that_is_there() {
     run(&release(old))
         .exits(2)
         .says("add --yes")
-        .says("lost to it");
-    run(&release("mine")).exits(2).says("no UUID of a cluster");
+        .says("loses the records");
+    run(&release("mine")).exits(2).says("not a cluster UUID");
     let yes = [&release(old)[..], &["--yes"]].concat();
     run(&yes)
         .exits(1)
@@ -52,7 +52,7 @@ fn releasing_wants_a_yes_and_a_hold_that_is_there() {
     std::fs::create_dir(&folder).expect("it can be made");
     let hold = |holder: &str| folder.join(format!("hold-{holder}"));
     std::fs::write(hold("another"), "").expect("it can be written");
-    run(&yes).exits(1).says("who does: another");
+    run(&yes).exits(1).says("holders: another");
     std::fs::write(hold(new), "").expect("it can be written");
     run(&yes).exits(0).says("holds the objects of cluster");
     assert!(!hold(new).exists());

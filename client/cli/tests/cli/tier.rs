@@ -205,7 +205,11 @@ fn the_status_names_the_tier_and_the_partitions_that_were_asked_for() {
 fn a_whole_tier_is_exit_code_0_and_a_problem_is_1() {
     let whole = Fake::start(true, vec![summary(0)]);
     let run = whole.run(&["tier", "verify", "orders", "--quick"]).exits(0);
-    assert!(run.stdout.contains("all there and whole"), "{}", run.stdout);
+    assert!(
+        run.stdout.contains("all present and intact"),
+        "{}",
+        run.stdout
+    );
     let asked = whole
         .shared
         .verified
@@ -223,7 +227,9 @@ fn a_whole_tier_is_exit_code_0_and_a_problem_is_1() {
     };
     let events = vec![Event::Problem(problem), summary(1)];
     let run = Fake::start(true, events).run(&["tier", "verify", "-o", "json"]);
-    let run = run.exits(1).says("1 object can be read from nowhere");
+    let run = run
+        .exits(1)
+        .says("records of 1 object have no readable copy");
     let json: serde_json::Value = serde_json::from_str(&run.stdout).expect("it is JSON");
     assert_eq!(json["problems"][0]["kind"], "missing");
     assert_eq!(json["summary"]["problems"], 1);
@@ -233,7 +239,7 @@ fn a_whole_tier_is_exit_code_0_and_a_problem_is_1() {
 fn a_check_without_a_summary_is_no_success() {
     let fake = Fake::start(true, Vec::new());
     let run = fake.run(&["tier", "verify"]).exits(1);
-    assert_eq!(run.says("before it was through").stdout, "");
+    assert_eq!(run.says("ended early").stdout, "");
 }
 
 #[test]
@@ -246,7 +252,7 @@ fn turning_tiering_off_wants_a_yes_and_a_dry_run_only_tells() {
         .says("nothing more is uploaded");
     fake.run(&[&edit[..], &["--dry-run"]].concat())
         .exits(0)
-        .says("stays readable until retention takes it")
+        .says("stay readable until they expire")
         .says("could be changed");
     assert_eq!(fake.tiering(), None);
     fake.run(&[&edit[..], &["--yes"]].concat())
@@ -255,7 +261,7 @@ fn turning_tiering_off_wants_a_yes_and_a_dry_run_only_tells() {
     assert_eq!(fake.tiering(), Some(false));
     fake.run(&["topic", "edit", "orders", "--tiering", "default"])
         .exits(0)
-        .says("go 1d after the records were appended");
+        .says("deleted 1d after the records were appended");
     assert_eq!(fake.tiering(), None);
 }
 

@@ -174,7 +174,10 @@ async fn what_a_change_does_to_records_is_an_event_before_it_is_asked_for() {
     check(
         "  localRetention: {time: 1h}\n",
         "Normal",
-        &["go 1h after the records were appended", "do not come back"],
+        &[
+            "deleted 1h after the records were appended",
+            "do not come back",
+        ],
     )
     .await;
     check(

@@ -71,13 +71,13 @@ pub(super) fn decode(bytes: &[u8]) -> Result<State, FileError> {
         position,
         detail: detail.into(),
     };
-    let cut = || damaged(bytes.len(), "the file is cut short");
+    let cut = || damaged(bytes.len(), "the file is truncated");
     let (covered, rest) = bytes.split_at_checked(HEADER_BYTES - 4).ok_or_else(cut)?;
     let (crc, message) = rest.split_first_chunk::<4>().ok_or_else(cut)?;
     let (magic, rest) = covered.split_first_chunk::<8>().ok_or_else(cut)?;
     let (version, len) = rest.split_first_chunk::<4>().ok_or_else(cut)?;
     if magic != MAGIC {
-        return Err(damaged(0, "it does not begin as an identity file does"));
+        return Err(damaged(0, "the file is not an identity file"));
     }
     let computed = crc32c::crc32c_append(crc32c::crc32c(covered), message);
     if computed != u32::from_le_bytes(*crc) {

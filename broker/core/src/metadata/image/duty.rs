@@ -57,7 +57,8 @@ impl Image {
         };
         let holds = |topic: &Topic| topic.partitions.iter().any(has);
         if known.duty != Duty::Leaving || self.all_topics().any(holds) {
-            let allowed = "it holds replicas, or is not to leave; decommission it first";
+            let allowed =
+                "the broker still holds replicas or is not leaving; decommission it first";
             return Err(invalid("broker", &broker.to_string(), allowed));
         }
         self.retired.insert(known.storage, broker);

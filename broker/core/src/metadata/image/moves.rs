@@ -69,7 +69,7 @@ impl Image {
             let is_as_many = replicas.len() == wanted || follows_brokers;
             if distinct.len() != replicas.len() || !is_as_many {
                 let allowed = format!(
-                    "name {wanted} different brokers, as many as are to hold a partition of {}",
+                    "name {wanted} different brokers, one for each replica of {}",
                     topic.name
                 );
                 return Err(invalid("replicas", &given(), &allowed));
@@ -80,7 +80,7 @@ impl Image {
             {
                 if !self.broker(*new).is_some_and(Broker::takes_replicas) {
                     let allowed =
-                        format!("broker {new} is not live, or is drained, and takes none");
+                        format!("broker {new} is down or drained and accepts no new replicas");
                     return Err(invalid("replicas", &given(), &allowed));
                 }
                 let added = added.entry(*new).or_default();
@@ -152,10 +152,14 @@ impl Image {
         let topic = self.topic_by_id(id).ok_or(Refused::TopicNotFound { id })?;
         let given = format!("{}/{}", topic.name, key.index);
         let Some(partition) = self.partition_mut(key) else {
-            return Err(invalid("partition", &given, "the topic has fewer"));
+            return Err(invalid(
+                "partition",
+                &given,
+                "the topic has fewer partitions",
+            ));
         };
         if let Some(leader) = partition.leader {
-            let allowed = format!("broker {leader} leads it, and nothing has to be lost");
+            let allowed = format!("broker {leader} already leads the partition");
             return Err(invalid("partition", &given, &allowed));
         }
         let is_new = partition.new_replicas().any(|id| id == broker);

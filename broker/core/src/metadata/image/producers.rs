@@ -77,7 +77,7 @@ impl Image {
             _ => Err(Refused::LimitExceeded {
                 what: "named producers",
                 limit: NAMED_PRODUCERS_MAX as u64,
-                remedy: "reuse names, or leave the name away to get an id of your own",
+                remedy: "reuse names, or omit the name to get a new producer id",
             }),
         }
     }

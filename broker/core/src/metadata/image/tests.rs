@@ -182,8 +182,7 @@ fn a_node_name_belongs_to_one_data_directory() {
     let image = cluster(1);
     let mut other = registration(2, &[2]);
     other.node_name = "broker-1".to_owned();
-    let message = "node name broker-1 belongs to broker 1 with another data directory; give this \
-                   broker its own name, or the directory back, or replace broker 1 if its disk \
+    let message = "node name broker-1 belongs to broker 1 with another data directory; use another node name, restore the original directory, or replace broker 1 if its disk \
                    is lost";
     refused(
         &image,
@@ -301,7 +300,7 @@ fn a_topic_that_cannot_be_is_refused_with_the_reason() {
         "TOPIC_EXISTS",
         "topic shop/orders exists already",
     );
-    let message = format!("topic id {} is in use; draw another", topic_id(1));
+    let message = format!("topic id {} is in use; generate another", topic_id(1));
     check(create("other", 1, 1), "TOPIC_ID_USED", &message);
     let message = "topic default/shop.orders and topic shop/orders would have the same Kafka \
                    name; choose another";
@@ -431,7 +430,7 @@ fn a_deleted_topic_leaves_a_tombstone_until_every_broker_has_confirmed() {
     );
     refused(&image, delete, "TOPIC_NOT_FOUND", &message);
     let again = Command::CreateTopic(create("orders", 1, 1));
-    let message = format!("topic id {} is in use; draw another", topic_id(1));
+    let message = format!("topic id {} is in use; generate another", topic_id(1));
     refused(&image, again, "TOPIC_ID_USED", &message);
 
     let confirm = |broker| Command::ConfirmTopicDeleted {

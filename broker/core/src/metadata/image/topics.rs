@@ -223,7 +223,7 @@ impl Image {
     fn check_new_tombstone(&self, heads: usize) -> Result<(), Refused> {
         if self.tombstones.len() >= TOMBSTONES_MAX {
             return Err(Refused::LimitExceeded {
-                what: "deleted topics that are not known to be gone",
+                what: "topics whose deletion is still in progress",
                 limit: TOMBSTONES_MAX as u64,
                 remedy: "bring back the brokers that hold replicas of them, and the tier",
             });
@@ -234,7 +234,7 @@ impl Image {
             return Err(Refused::LimitExceeded {
                 what: "partitions of deleted topics that are in the tier",
                 limit: TOMBSTONE_HEADS_MAX as u64,
-                remedy: "bring back the tier, so that their objects can go",
+                remedy: "restore access to the object store, so that their objects can be deleted",
             });
         }
         Ok(())

@@ -297,7 +297,7 @@ fn new_metadata_begins_with_the_image_that_it_is_given_and_never_over_other_meta
     finds(&disk.crash(Survival::Nothing), &image);
     let before = disk.files();
     let error = LocalBackend::create_with(Arc::new(disk.clone()), Image::default()).unwrap_err();
-    let message = "metadata/log is there already; give an empty data directory";
+    let message = "metadata/log already exists; give an empty data directory";
     assert_eq!(error.to_string(), message);
     assert_eq!(disk.files(), before);
 }

@@ -7,8 +7,9 @@ use crate::metadata::error::MetadataError;
 /// The file that is read.
 pub(crate) const LOG: &str = "metadata/log";
 /// What to do about damage below the mark.
-pub(crate) const REMEDY: &str = "what was acknowledged may be missing, so the broker does not start: \
-    restore the data directory from a copy, or keep it for rescue and start with an empty one";
+pub(crate) const REMEDY: &str = "acknowledged changes may be missing, so the broker does not \
+                                 start: restore the data directory from a copy, or keep it for \
+                                 rescue and start with an empty one";
 
 /// What a log holds.
 pub(crate) struct Contents<'a> {

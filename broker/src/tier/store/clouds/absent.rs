@@ -7,8 +7,8 @@ use super::url::StoreUrl;
 
 pub(super) fn operator(_: &StoreUrl, _: Option<&Credentials>) -> anyhow::Result<Operator> {
     anyhow::bail!(
-        "this build has no object stores of the clouds, so that `cargo quickstart` is built faster: use a directory \
-         (fs:), or the whole program (cargo install --path client/cli, or --path broker)"
+        "this build has no cloud object stores: use a directory (fs:), or a full build (cargo \
+         install --path client/cli, or --path broker)"
     )
 }
 

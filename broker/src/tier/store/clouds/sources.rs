@@ -58,7 +58,7 @@ impl<P: ProvideCredential> ProvideCredential for Machine<P> {
         let is_set = |name: &&&str| context.env_var(name).is_some_and(|value| !value.is_empty());
         if let Some(name) = self.own.iter().find(is_set) {
             return Err(Error::credential_invalid(format!(
-                "{name} is set, and what it names gives no credentials"
+                "{name} is set, but provides no credentials"
             )));
         }
         match self.role.provide_credential(context).await {

@@ -15,21 +15,21 @@ use crate::output::{Answer, OutputArgs, columns, facts, print};
 use crate::session::Session;
 use crate::units::{show_bytes, show_many};
 
-/// Show the cluster and what is wrong with it, or start one on this machine
+/// Inspect or rebalance a cluster, or start a local one
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     /// What a cluster is asked.
     #[command(flatten)]
     Ask(Question),
-    /// Who leads and holds each partition, who is in sync, and what moves
+    /// List each partition's leader, replicas and reassignment
     Partitions(partitions::ListArgs),
-    /// Spread replicas and leaders evenly over the brokers; shows the plan first
+    /// Spread replicas and leaders evenly across brokers
     Rebalance(crate::commands::operation::OperationArgs),
-    /// Move one partition to other brokers; shows the plan first
+    /// Reassign one partition to other brokers
     Move(partitions::MoveArgs),
-    /// Have a broker lead a partition that has no leader, with the records that it has
+    /// Force an unclean leader election for a partition without a leader
     ElectLeader(partitions::ElectArgs),
-    /// Start a cluster of several brokers on this machine: headwater cluster start --brokers 3
+    /// Start a local cluster of several brokers
     #[cfg(feature = "embedded")]
     Start(local::StartArgs),
     /// One of the brokers that `start` starts
@@ -41,11 +41,11 @@ pub(crate) enum Command {
 /// What a cluster is asked.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Question {
-    /// Who the cluster is, and its bounds
+    /// Show the cluster's id and limits
     Info(#[command(flatten)] OutputArgs),
-    /// What is wrong, why, and what to do; exit code 1 if anything is critical
+    /// List findings and remedies; exit code 1 if any is critical
     Health(#[command(flatten)] OutputArgs),
-    /// The brokers
+    /// List brokers
     Brokers(#[command(flatten)] OutputArgs),
 }
 

@@ -11,9 +11,9 @@ use crate::session::Session;
 /// Which partitions to show.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ListArgs {
-    /// `name` or `namespace/name`; all if there is none
+    /// `name` or `namespace/name` [default: all topics]
     topics: Vec<String>,
-    /// Only those that move to other brokers
+    /// Only partitions that are being reassigned
     #[arg(long)]
     moving: bool,
     #[command(flatten)]
@@ -27,7 +27,7 @@ pub(crate) struct MoveArgs {
     topic: String,
     /// The partition
     partition: u32,
-    /// Ids of the brokers that are to hold it, as many as now, separated by commas; the first is to lead
+    /// Comma-separated broker ids, one per replica; the first is the preferred leader
     #[arg(
         long,
         value_name = "IDS",
@@ -35,7 +35,7 @@ pub(crate) struct MoveArgs {
         required_unless_present = "stop"
     )]
     to: Vec<i32>,
-    /// End the move that is under way
+    /// Cancel the reassignment
     #[arg(long, conflicts_with = "to")]
     stop: bool,
     #[command(flatten)]
@@ -52,7 +52,7 @@ pub(crate) struct ElectArgs {
     /// Id of a live broker that holds a replica
     #[arg(long, value_name = "ID")]
     broker: i32,
-    /// Records that this replica does not have are lost
+    /// Accept the loss of records that this replica lacks
     #[arg(long, required = true)]
     accept_loss: bool,
     #[command(flatten)]
@@ -115,7 +115,7 @@ pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
     } = args;
     let topic = target.topic(&args.topic);
     let what =
-        format!("have broker {broker} lead {topic}/{partition} and lose what it does not have");
+        format!("have broker {broker} lead {topic}/{partition} and lose the records that it lacks");
     let elect = async |only_look| {
         let elected = admin.elect_leader_with_loss(&topic, partition, broker, only_look);
         elected.await

@@ -10,21 +10,21 @@ use crate::kubernetes::{KubeArgs, Kubernetes};
 use crate::place::{InKubernetes, Place};
 use crate::session::Session;
 
-/// Add a Cluster in Kubernetes; commands that use it open a tunnel of their own
+/// Add a context that tunnels to a Cluster in Kubernetes
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The namespace is then also that of topic names without one. The context remembers the kube context,
-so that switching kubectl to another one changes nothing here, and the kubeconfig if --kubeconfig or
+The namespace becomes the default for topic names. The context stores the kube context,
+so switching kubectl does not affect it. It also stores the kubeconfig path if --kubeconfig or
 KUBECONFIG names exactly one file.
 
   headwater context import demo -n headwater
   headwater topic list
 
-Commands that use the context need the rights to list pods, and to get and create pods/portforward.")]
+Commands that use the context need permission to list pods, and to get and create pods/portforward.")]
 pub(crate) struct Args {
-    /// The Cluster; may be left out if the namespace has exactly one
+    /// Cluster name; optional if the namespace has only one
     cluster: Option<String>,
-    /// What to call it [default: the Cluster's name]
+    /// Context name [default: the Cluster's name]
     #[arg(long)]
     name: Option<String>,
     /// Do not switch to it

@@ -13,33 +13,33 @@ use crate::output::{Answer, OutputArgs, columns, facts, print};
 use crate::place::{InKubernetes, Place};
 use crate::session::Session;
 
-/// Keep clusters by name
+/// Manage named clusters
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Add a cluster, or change it: headwater context add work --endpoint HOST:PORT
+    /// Add or update a context for --endpoint
     Add {
-        /// What to call it
+        /// Context name
         name: String,
         /// Do not switch to it
         #[arg(long)]
         no_use: bool,
     },
-    /// Add a Cluster in Kubernetes; commands that use it open a tunnel of their own
+    /// Add a context that tunnels to a Cluster in Kubernetes
     Import(import::Args),
-    /// Talk to this cluster from now on
+    /// Switch to a context
     Use {
-        /// Its name
+        /// Context name
         name: String,
     },
-    /// All clusters
+    /// List contexts
     #[command(visible_alias = "ls")]
     List(#[command(flatten)] OutputArgs),
-    /// Which cluster a command would talk to, and why
+    /// Show the selected cluster and where the selection comes from
     Show(#[command(flatten)] OutputArgs),
-    /// Forget a cluster
+    /// Remove a context
     #[command(visible_alias = "rm")]
     Remove {
-        /// Its name
+        /// Context name
         name: String,
     },
 }

@@ -15,12 +15,12 @@ const CLEAR: &str = "\x1b[H\x1b[2J";
 /// Nobody reads faster; `--watch 0` would ask the broker without a pause.
 const PAUSE_MIN: Duration = Duration::from_millis(100);
 
-/// How far behind a group is, partition by partition
+/// Show a group's lag per partition
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// `name` or `namespace/name`
     group: String,
-    /// Show it again and again, every second or as often as given, such as 5s
+    /// Refresh every second, or at the given interval
     #[arg(
         short,
         long,
@@ -35,7 +35,7 @@ pub(crate) struct Args {
 }
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
-    let (admin, target) = session.admin("look at a group's lag").await?;
+    let (admin, target) = session.admin("get the group's lag").await?;
     let name = target.topic(&args.group);
     let on_screen = args.output.output == Format::Table && std::io::stdout().is_terminal();
     loop {

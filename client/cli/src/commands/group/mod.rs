@@ -16,10 +16,10 @@ use crate::units::show_many;
 /// Show and change consumer groups
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// All groups, or those of the context's or the given namespace
+    /// List groups
     #[command(visible_alias = "ls")]
     List(#[command(flatten)] ListArgs),
-    /// A group with its members, who reads what, and how far behind it is
+    /// Show a group's members, assignments and lag
     #[command(visible_alias = "get")]
     Describe {
         /// `name` or `namespace/name`
@@ -27,16 +27,16 @@ pub(crate) enum Command {
         #[command(flatten)]
         output: OutputArgs,
     },
-    /// How far behind a group is, partition by partition
+    /// Show a group's lag per partition
     Lag(lag::Args),
-    /// Move the offsets of a group whose members are stopped; shows the effect first
+    /// Reset the offsets of a group without active members
     Reset(reset::Args),
-    /// Delete a group whose members are stopped, with its offsets
+    /// Delete a group without active members, and its offsets
     #[command(visible_alias = "rm")]
     Delete {
         /// `name` or `namespace/name`
         group: String,
-        /// Do not ask
+        /// Skip confirmation
         #[arg(short, long)]
         yes: bool,
     },
@@ -51,7 +51,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let groups = admin.list_groups(namespace.as_deref()).await;
             let groups = groups.map_err(|error| Failure::from_client("list groups", &error))?;
             if groups.is_empty() {
-                let note = "there are no groups yet; `headwater consume -g NAME TOPIC` makes one";
+                let note = "there are no groups yet; `headwater consume -g NAME TOPIC` creates one";
                 session.talk.note(note);
             }
             print(args.output.output, &views::GroupList::from(groups))
@@ -73,7 +73,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 .map_err(|error| failed("delete", &name, &error))?
                 .len();
             let partitions = show_many(offsets, "partition");
-            let question = format!("Delete group {name} and its place in {partitions}?");
+            let question = format!("Delete group {name} and its offsets in {partitions}?");
             session.talk.confirm(&question, yes)?;
             let deleted = admin.delete_group(&name).await;
             deleted.map_err(|error| failed("delete", &name, &error))?;

@@ -23,9 +23,9 @@ pub(crate) async fn read(
     let names: Vec<_> = topics.iter().map(String::as_str).collect();
     let metadata = client.admin().metadata(&names).await.map_err(failed)?;
     for topic in &metadata.missing_topics {
-        session.talk.note(format!(
-            "there is no topic {topic} yet; it is read once it is there"
-        ));
+        session
+            .talk
+            .note(format!("topic {topic} does not exist yet; waiting for it"));
     }
     let builder = client.group(group).start(from.position());
     let builder = topics

@@ -11,26 +11,26 @@ use crate::units::show_many;
 
 const EXAMPLES: &str = "\
 Examples:
-  headwater group reset billing --to begin                 everything once more
-  headwater group reset billing --to @-1h                  the last hour once more
-  headwater group reset billing --to end --topic orders    skip what waits in one topic
+  headwater group reset billing --to begin                 replay everything
+  headwater group reset billing --to @-1h                  replay the last hour
+  headwater group reset billing --to end --topic orders    skip the backlog of one topic
   headwater group reset billing --shift -100               100 records back in each partition";
 
-/// Move the offsets of a group whose members are stopped; shows the effect first
+/// Reset the offsets of a group without active members
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Args {
     /// `name` or `namespace/name`
     group: String,
-    /// Where to: begin, end, -N (before the newest N), @TIME, or an offset
+    /// New position: begin, end, -N (before the newest N), @TIME, or an offset
     #[arg(
         long,
-        value_name = "PLACE",
+        value_name = "POSITION",
         allow_hyphen_values = true,
         required_unless_present = "shift"
     )]
     to: Option<From>,
-    /// So many records on, or back if negative
+    /// Shift offsets by this many records; negative rewinds
     #[arg(
         long,
         value_name = "N",
@@ -47,7 +47,7 @@ pub(crate) struct Args {
     /// Show the effect and change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask
+    /// Skip confirmation
     #[arg(short, long)]
     yes: bool,
     #[command(flatten)]
@@ -83,9 +83,10 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     if args.dry_run {
         return Ok(());
     }
-    session
-        .talk
-        .confirm(&format!("Move the offsets of group {name} so?"), args.yes)?;
+    session.talk.confirm(
+        &format!("Reset the offsets of group {name} as shown?"),
+        args.yes,
+    )?;
     let failed = reset(false).await?.failed();
     if failed > 0 {
         let what = format!("not moved: {}", show_many(failed, "partition"));

@@ -16,7 +16,7 @@ use crate::units::{parse_count, show_count};
 /// Read records as fast as possible
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Without --topic, --count records are written first. With it, everything that is there is read.
+Without --topic, --count records are written first. With it, the whole topic is read.
 
 Examples:
   headwater perf consume --count 1M
@@ -29,10 +29,10 @@ pub(crate) struct Args {
     /// Records to write first, without --topic
     #[arg(long, value_name = "N", default_value = "200k", value_parser = parse_count)]
     count: u64,
-    /// Take the batches as stored, without opening them
+    /// Fetch batches without decoding them
     #[arg(long)]
     raw: bool,
-    /// Form of the report: text or json
+    /// Report format: text or json
     #[arg(
         short,
         long,

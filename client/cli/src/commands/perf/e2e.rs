@@ -35,13 +35,13 @@ pub(crate) struct Args {
     record: RecordArgs,
     #[command(flatten)]
     span: SpanArgs,
-    /// Records a second, open loop
+    /// Records per second, open loop
     #[arg(long, value_name = "N", default_value = "1000", value_parser = rate)]
     rate: u64,
-    /// Readers, each of which gets every record
+    /// Number of consumers; each reads every record
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     readers: u16,
-    /// Form of the report: text or json
+    /// Report format: text or json
     #[arg(
         short,
         long,

@@ -24,11 +24,11 @@ use crate::units::{parse_bytes, parse_count, parse_duration};
 /// Measure throughput and latency
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Send records; latency is from when a record is due until it is acknowledged
+    /// Measure produce throughput and latency to acknowledgement
     Produce(produce::Args),
-    /// Read records as fast as possible
+    /// Measure consume throughput
     Consume(consume::Args),
-    /// Send and read; latency is from when a record is due until it is read back
+    /// Measure latency from producer to consumer
     E2e(e2e::Args),
 }
 
@@ -44,13 +44,13 @@ pub(crate) enum ReportFormat {
 /// What is written to.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct TopicArgs {
-    /// An existing topic [default: one of its own, deleted afterwards]
+    /// An existing topic [default: a temporary topic]
     #[arg(long)]
     topic: Option<String>,
-    /// Partitions of its own topic
+    /// Partitions of the temporary topic
     #[arg(long, value_name = "N", default_value_t = 6, conflicts_with = "topic")]
     partitions: u32,
-    /// Durability of its own topic: fsync or replicated [default: the broker's]
+    /// Durability of the temporary topic: fsync or replicated [default: the broker's]
     #[arg(
         long,
         value_name = "CLASS",
@@ -80,7 +80,7 @@ pub(crate) struct RecordArgs {
         hide_possible_values = true
     )]
     compression: CompressionArg,
-    /// When a record is acknowledged: all (stored by every in-sync replica), leader or none
+    /// Required acknowledgements: all (every in-sync replica), leader or none
     #[arg(long, default_value = "all", hide_possible_values = true)]
     acks: AcksArg,
 }
@@ -88,13 +88,13 @@ pub(crate) struct RecordArgs {
 /// How long.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct SpanArgs {
-    /// Send for so long [default: 10s]
+    /// Duration of the run [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = parse_duration, conflicts_with = "count")]
     duration: Option<Duration>,
-    /// Send so many records
+    /// Number of records to send
     #[arg(long, value_name = "N", value_parser = parse_count)]
     count: Option<u64>,
-    /// Send for so long before anything counts
+    /// Warm-up time, excluded from the results
     #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_duration)]
     warm_up: Duration,
 }

@@ -25,13 +25,13 @@ pub(crate) struct Args {
     record: RecordArgs,
     #[command(flatten)]
     span: SpanArgs,
-    /// Records a second, open loop [default: as fast as possible]
+    /// Records per second, open loop [default: as fast as possible]
     #[arg(long, value_name = "N", value_parser = rate)]
     rate: Option<u64>,
-    /// Records without acknowledgement at most; 1 sends one at a time
+    /// Maximum unacknowledged records
     #[arg(long, value_name = "N", value_parser = in_flight)]
     in_flight: Option<usize>,
-    /// Form of the report: text or json
+    /// Report format: text or json
     #[arg(
         short,
         long,

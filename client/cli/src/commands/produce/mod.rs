@@ -40,7 +40,7 @@ Formats:
           Only value is required; value_base64 and key_base64 hold any bytes.
   json    a JSON value, or each element of an array, is the value of a record
   raw     the input is the value of one record, byte for byte
-Of JSON a string is stored as its text, null as no value, anything else as it stands on its line.
+A JSON string is stored as its text, null as a null value, and anything else as JSON.
 
 After a failure the output says how many records from the start are stored; --skip leaves them out.";
 
@@ -81,7 +81,7 @@ impl From<AcksArg> for Acks {
 /// How batches are compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum CompressionArg {
-    /// Not
+    /// No compression
     None,
     /// gzip
     Gzip,
@@ -114,19 +114,19 @@ pub(crate) struct Args {
     /// Read this file instead of stdin
     #[arg(long, value_name = "PATH")]
     file: Option<PathBuf>,
-    /// Form of the input: text, ndjson, json or raw [default: by the name of the file, else text]
+    /// Input format: text, ndjson, json or raw [default: by file extension, else text]
     #[arg(long, value_name = "FORMAT", hide_possible_values = true)]
     format: Option<InputFormat>,
-    /// Encoding of the input, such as windows-1252 [default: as its byte order mark says, else UTF-8]
+    /// Input encoding, such as windows-1252 [default: by byte order mark, else UTF-8]
     #[arg(long, value_name = "NAME", value_parser = encoding)]
     encoding: Option<&'static Encoding>,
-    /// What stands between key and value in a line of text; \t is a tab
+    /// Separator between key and value in text input; \t is a tab
     #[arg(long, value_name = "TEXT", value_parser = unescape, allow_hyphen_values = true)]
     key_separator: Option<String>,
-    /// Text that stands for no key or no value in a line of text
+    /// Text that means a null key or value in text input
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     null_marker: Option<String>,
-    /// Key of every record that has none of its own
+    /// Key for records without one
     #[arg(short, long, allow_hyphen_values = true)]
     key: Option<String>,
     /// Header of every record; may be repeated
@@ -135,7 +135,7 @@ pub(crate) struct Args {
     /// Partition of every record [default: by key]
     #[arg(short, long, value_name = "N")]
     partition: Option<u32>,
-    /// When a record counts as sent: all (stored by every in-sync replica), leader or none
+    /// Required acknowledgements: all (every in-sync replica), leader or none
     #[arg(long, default_value = "all", hide_possible_values = true)]
     acks: AcksArg,
     /// Codec of the batches: none, gzip, snappy, lz4 or zstd
@@ -152,13 +152,13 @@ pub(crate) struct Args {
     /// How long a batch waits for more records
     #[arg(long, value_name = "TIME", default_value = "0ms", value_parser = parse_duration)]
     linger: std::time::Duration,
-    /// Send so many records a second, not more
+    /// Maximum records per second
     #[arg(long, value_name = "N", value_parser = parse_count)]
     rate: Option<u64>,
-    /// Leave out so many records at the start
+    /// Skip this many records at the start
     #[arg(long, value_name = "N", default_value = "0", value_parser = parse_count)]
     skip: u64,
-    /// Stop after so many records
+    /// Stop after this many records
     #[arg(long, value_name = "N", value_parser = parse_count)]
     max: Option<u64>,
 }
@@ -166,8 +166,8 @@ pub(crate) struct Args {
 fn encoding(name: &str) -> Result<&'static Encoding, String> {
     let found = Encoding::for_label_no_replacement(name.as_bytes());
     found.ok_or_else(|| {
-        "no encoding has this name; there are utf-8, utf-16le, windows-1252, shift_jis, gb18030 and \
-         the others that browsers know"
+        "unknown encoding; use utf-8, utf-16le, windows-1252, shift_jis, gb18030 or another \
+         WHATWG encoding"
             .to_owned()
     })
 }

@@ -77,7 +77,7 @@ impl Report<'_> {
         let behind = sent.stored - sent.from_start;
         if behind > 0 {
             text += &format!(
-                ", and {} behind a gap, in other partitions",
+                ", and {} after a gap, in other partitions",
                 show_count(behind)
             );
         }
@@ -86,7 +86,7 @@ impl Report<'_> {
             text += &format!(", and perhaps {} {verb}", show_many(sent.unknown, "record"));
         }
         if behind + sent.unknown == 0 {
-            text += ", and nothing behind";
+            text += ", and nothing after";
         }
         text
     }
@@ -96,7 +96,7 @@ impl Report<'_> {
         let (sent, topic) = (&self.sent, self.topic);
         let go_on = match self.without_gap() {
             0 => "send the same input again".to_owned(),
-            count => format!("go on with the same input and --skip {count}"),
+            count => format!("resume with the same input and --skip {count}"),
         };
         match (sent.stored - sent.from_start, sent.unknown) {
             (0, 0) if self.without_gap() == 0 => None,
@@ -106,7 +106,7 @@ impl Report<'_> {
                 Some(format!("{go_on}; that stores {again} once more"))
             }
             _ => Some(format!(
-                "see with `headwater tail {topic}` what is there, then {go_on}"
+                "check the stored records with `headwater tail {topic}`, then {go_on}"
             )),
         }
     }
@@ -143,23 +143,23 @@ mod tests {
         };
         check(
             explain(0, 1, 0, 0),
-            "the first line is stored, and nothing behind",
-            "go on with the same input and --skip 1",
+            "the first line is stored, and nothing after",
+            "resume with the same input and --skip 1",
         );
         check(
             explain(1000, 200, 0, 0),
-            "the first 1,200 lines are stored, and nothing behind",
-            "go on with the same input and --skip 1200",
+            "the first 1,200 lines are stored, and nothing after",
+            "resume with the same input and --skip 1200",
         );
         check(
             explain(0, 200, 7, 0),
-            "the first 200 lines are stored, and 7 behind a gap, in other partitions",
-            "go on with the same input and --skip 200; that stores 7 records once more",
+            "the first 200 lines are stored, and 7 after a gap, in other partitions",
+            "resume with the same input and --skip 200; that stores 7 records once more",
         );
         check(
             explain(0, 0, 0, 3),
             "nothing is stored for certain, and perhaps 3 records are",
-            "see with `headwater tail t` what is there, then send the same input again",
+            "check the stored records with `headwater tail t`, then send the same input again",
         );
     }
 

@@ -93,7 +93,7 @@ impl LocalBroker {
         };
         Failure::new("the broker's data directory has failed")
             .why(reason)
-            .fix("look at the disk, then start again: the data directory is checked and recovered")
+            .fix("check the disk, then start again: the data directory is checked and recovered")
     }
 
     /// Syncs and closes everything.
@@ -115,7 +115,7 @@ fn not_started(kind: Option<ErrorKind>, why: String, dir: &Path) -> Failure {
     let dir = dir.display();
     match kind {
         Some(ErrorKind::AddrInUse) => failure.fix(
-            "stop what listens there (a quickstart that still runs?), or take a free port: \
+            "stop the process on that port (a quickstart that still runs?), or take a free port: \
              headwater quickstart --listen 127.0.0.1:0",
         ),
         Some(ErrorKind::PermissionDenied) => {

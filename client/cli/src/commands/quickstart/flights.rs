@@ -140,7 +140,7 @@ impl ReadBack {
         if !self.ordered {
             return Err(Failure::new("the flights came back in another order")
                 .why("the records of one key must keep the order in which they were sent")
-                .fix("this is a fault of Headwater: please report it"));
+                .fix("this is a bug in Headwater: please report it"));
         }
         let back = self.seen.iter().filter(|seen| **seen).count();
         let summary = format!(

@@ -45,7 +45,7 @@ const NEXT: [(&str, &str); 5] = [
     ("perf e2e", "latency from producer to consumer"),
 ];
 
-/// Start a broker here, put 842 real flights in, read them back, keep serving
+/// Start a local broker with 842 sample flights
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The flights left New York on 2013-01-01. The data directory is kept: a second quickstart finds the
@@ -60,7 +60,7 @@ pub(crate) struct Args {
     /// Address for metrics and health [default: 127.0.0.1:7680, with --listen a free port]
     #[arg(long, value_name = "HOST:PORT")]
     http: Option<String>,
-    /// Stop when everything was shown
+    /// Exit after the tour
     #[arg(long)]
     once: bool,
 }
@@ -227,7 +227,7 @@ async fn topic(page: &Page<'_>, admin: &Admin) -> Outcome<u64> {
 /// may take. It knows why at once.
 async fn check_health(admin: &Admin) -> Outcome {
     let health = admin.health().await;
-    judge(health.map_err(failed("look at the new broker"))?.findings)
+    judge(health.map_err(failed("inspect the new broker"))?.findings)
 }
 
 fn judge(findings: Vec<Finding>) -> Outcome {

@@ -22,42 +22,41 @@ Examples:
   headwater restore --from 's3://logs/prod?region=eu-central-1' --data-dir new
   headwater restore --from fs:///mnt/tier --data-dir new --adopt    the old cluster is gone
 
-Topics, their settings and their records come back up to what was in the tier, under a new cluster
-UUID; the report says for each partition where that is. Start the new broker with the same tier.url.
+Topics, their settings and their records are restored up to the last upload, under a new cluster
+UUID; the report lists each partition's end offset. Start the new broker with the same tier.url.
 It reads the old cluster's objects and deletes none of them; a hold keeps the old cluster from
 deleting them, should it still run, until headwater tier release. With --adopt they become its own:
-a fence keeps the old cluster from uploading and deleting, ten minutes later every object is looked
-at, and from then on retention and deletions of the new cluster cover them too.
+a fence keeps the old cluster from uploading and deleting, ten minutes later every object is
+checked, and from then on retention and deletions of the new cluster cover them too.
 
 Exit code 5: restored, but objects are missing or damaged, or, with --dry-run, would be.";
 
-/// Make the data directory of a new broker from what an old cluster has in its tier
+/// Restore a cluster from its tier into a new data directory
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub(crate) struct Args {
-    /// Where the old cluster's objects are: its tier.url
+    /// The old cluster's tier.url
     #[arg(long, value_name = "URL")]
     from: String,
-    /// Data directory to make; must be empty, or hold what an unfinished restore has left
+    /// Data directory to create; must be empty or hold an unfinished restore
     #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
-    /// Which cluster, if there are several
+    /// Cluster to restore, if the tier holds several
     #[arg(long, value_name = "UUID")]
     cluster: Option<String>,
-    /// Directory with credentials as files, as tier.credentials_dir [default: the environment's, or
-    /// the cloud's own]
+    /// Directory with credential files [default: the environment or the machine's role]
     #[arg(long, value_name = "DIR")]
     credentials_dir: Option<PathBuf>,
-    /// Take the old cluster's objects over; it must not write any more, and is kept from it
+    /// Take ownership of the old cluster's objects and fence that cluster
     #[arg(long)]
     adopt: bool,
-    /// Read every object whole and compare checksums, not only look for it and its length
+    /// Read every object and verify its checksum
     #[arg(long)]
     checksums: bool,
-    /// Only say what would be restored; writes nothing
+    /// Show the result and write nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask before --adopt
+    /// Skip confirmation of --adopt
     #[arg(short, long)]
     yes: bool,
     #[command(flatten)]
@@ -68,7 +67,7 @@ pub(crate) struct Args {
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     if args.adopt && !args.dry_run {
         let question = format!(
-            "take over the objects in {}? Its cluster uploads and deletes nothing any more, for good",
+            "take over the objects in {}? Its cluster permanently stops uploading and deleting",
             args.from
         );
         session.talk.confirm(&question, args.yes)?;
@@ -76,8 +75,8 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let mut options = RestoreOptions::new(&args.from, args.data_dir);
     if let Some(cluster) = &args.cluster {
         let cluster = cluster.parse().map_err(|_| {
-            Failure::usage(format!("{cluster:?} is no UUID of a cluster"))
-                .fix("leave --cluster away to see which clusters there are")
+            Failure::usage(format!("{cluster:?} is not a cluster UUID"))
+                .fix("omit --cluster to list the clusters")
         })?;
         options.cluster = Some(cluster);
     }
@@ -114,8 +113,8 @@ fn judge(view: &ReportView) -> Outcome {
         }
     );
     Err(Failure::new(what).why(why).exit(Exit::Partial).fix(
-        "bring the objects back, from the bucket's versions or a copy of it; readers get DATA_LOSS for their records \
-         alone and go on behind them",
+        "recover the objects from bucket versions or a backup; consumers get DATA_LOSS for their \
+         records and can resume after them",
     ))
 }
 
@@ -145,7 +144,7 @@ impl Bar {
                 let wait = show_duration(round(left));
                 self.bar.suspend(|| {
                     self.talk.note(format!(
-                        "the fence is put; waiting {wait} until the old cluster must have seen it"
+                        "the fence is written; waiting {wait} until the old cluster must have seen it"
                     ));
                 });
             });
@@ -169,10 +168,7 @@ fn text(progress: Progress) -> String {
             show_bytes(bytes),
         ),
         Progress::WaitingBehindFence { left } => {
-            format!(
-                "waiting behind the fence, {} left",
-                show_duration(round(left))
-            )
+            format!("waiting for the fence, {} left", show_duration(round(left)))
         }
         Progress::Writing {
             partitions,
@@ -209,7 +205,7 @@ mod tests {
         let left = Duration::from_millis(599_100);
         assert_eq!(
             text(Progress::WaitingBehindFence { left }),
-            "waiting behind the fence, 10m left"
+            "waiting for the fence, 10m left"
         );
     }
 }

@@ -149,7 +149,7 @@ fn notes(report: &RestoreReport) -> Option<String> {
     }
     for offset in &report.lowered_offsets {
         lines.push(format!(
-            "group {} goes on at {} of {}/{}, where it ends; it had been at {}",
+            "group {} resumes at {} of {}/{}, where it ends; it had been at {}",
             offset.group, offset.to_offset, offset.topic, offset.partition, offset.from_offset
         ));
     }
@@ -178,7 +178,7 @@ fn next(report: &RestoreReport) -> String {
     match report.dry_run {
         true => format!("nothing was written; {what} would be restored"),
         false => format!(
-            "✓ {what} restored. Records behind each END were never in the tier. Start the broker:\n  {}",
+            "✓ {what} restored. Records after each END were never uploaded. Start the broker:\n  {}",
             report.start_command
         ),
     }
@@ -258,7 +258,7 @@ mod tests {
              cluster {id} deletes nothing in the tier until\n\
              \x20 headwater tier release --from s3://logs/prod\n\
              \n\
-             ✓ 1 topic, 2 partitions, 10.0 GiB restored. Records behind each END were never in the tier. Start \
+             ✓ 1 topic, 2 partitions, 10.0 GiB restored. Records after each END were never uploaded. Start \
              the broker:\n  headwater-broker --data-dir new --set tier.url=s3://logs/prod"
         );
         assert_eq!(ReportView(report()).table(), expected);

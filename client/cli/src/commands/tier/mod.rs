@@ -12,22 +12,22 @@ use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::session::Session;
 
-/// Show and check what is in the tier, sealed segments in object storage
+/// Inspect and verify tiered storage
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// The tier, and how far each partition is in it: headwater tier status orders
+    /// Show upload progress per partition
     #[command(after_help = STATUS_HELP)]
     Status {
-        /// `name` or `namespace/name`; none means all, of the namespace if one is given with -n
+        /// `name` or `namespace/name` [default: all topics, or those of namespace -n]
         #[arg(value_name = "TOPIC")]
         topics: Vec<String>,
         #[command(flatten)]
         output: OutputArgs,
     },
-    /// Check that what should be in the tier is there and whole; exit code 1 if it is not
+    /// Verify the objects in the tier; exit code 1 if any is missing or damaged
     #[command(after_help = VERIFY_HELP)]
     Verify(verify::Args),
-    /// Let an old cluster delete objects again that a restored one holds
+    /// Release a restored cluster's hold on the old cluster's objects
     #[cfg(feature = "embedded")]
     #[command(after_help = release::HELP)]
     Release(release::Args),
@@ -39,11 +39,11 @@ Examples:
   headwater tier status orders -o json
 
 Offsets from LOG START to TIER END are in the tier, those from LOCAL START on are on the leader's
-disk. BACKLOG is what is sealed and not uploaded yet, WAITING how long the oldest of it has been.";
+disk. BACKLOG counts sealed segments that are not uploaded yet. WAITING is the age of the oldest.";
 
 const VERIFY_HELP: &str = "\
 Examples:
-  headwater tier verify --quick        is everything there, and as long as it should be?
+  headwater tier verify --quick        checks that objects exist and have the right size
   headwater tier verify orders         reads every object of a topic and compares checksums
 
 Nothing is changed. Without --quick every object is read whole, which object stores may charge for.";

@@ -10,31 +10,29 @@ use crate::session::Session;
 
 pub(super) const HELP: &str = "\
 Examples:
-  headwater tier release --from 's3://logs/prod?region=eu-central-1' \\
-    --cluster 5f1c… --holder 9b02…                  as the finding TIER_HELD says
+  headwater tier release --from 's3://logs/prod?region=eu-central-1' --cluster OLD --holder NEW
 
 A cluster that was restored without --adopt reads the old cluster's objects and holds them: the old
 one deletes none. Once the restored cluster is not needed any more, release them: within a minute
-the old cluster deletes again what its retention and its deleted topics leave. Records that the
-restored cluster has in these objects are lost to it with them.";
+the old cluster resumes deleting objects of expired records and deleted topics. The
+restored cluster loses the records in those objects.";
 
 /// Which hold.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Where the old cluster's objects are: its tier.url
+    /// The old cluster's tier.url
     #[arg(long, value_name = "URL")]
     from: String,
     /// The old cluster, whose objects are held
     #[arg(long, value_name = "UUID")]
     cluster: String,
-    /// The cluster that was restored from them
+    /// The restored cluster
     #[arg(long, value_name = "UUID")]
     holder: String,
-    /// Directory with credentials as files, as tier.credentials_dir [default: the environment's, or
-    /// the cloud's own]
+    /// Directory with credential files [default: the environment or the machine's role]
     #[arg(long, value_name = "DIR")]
     credentials_dir: Option<PathBuf>,
-    /// Do not ask
+    /// Skip confirmation
     #[arg(short, long)]
     yes: bool,
 }
@@ -49,21 +47,21 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     };
     let (cluster, holder) = (options.cluster, options.holder);
     let question = format!(
-        "let cluster {cluster} delete its objects again? What of them cluster {holder} still needs is lost to it"
+        "let cluster {cluster} delete its objects again? Cluster {holder} loses the records in them"
     );
     session.talk.confirm(&question, args.yes)?;
     let released = release(options).await;
     released
         .map_err(|error| Failure::new("cannot release the objects").why(format!("{error:#}")))?;
     session.talk.note(format!(
-        "cluster {holder} holds the objects of cluster {cluster} no more; it deletes again within a minute"
+        "cluster {holder} no longer holds the objects of cluster {cluster}; deletion resumes within a minute"
     ));
     Ok(())
 }
 
 fn uuid<T: FromStr>(text: &str) -> Outcome<T> {
     text.parse().map_err(|_| {
-        Failure::usage(format!("{text:?} is no UUID of a cluster"))
-            .fix("headwater cluster health of the old cluster says both, in the finding TIER_HELD")
+        Failure::usage(format!("{text:?} is not a cluster UUID"))
+            .fix("run `headwater cluster health` on the old cluster; the finding TIER_HELD has both UUIDs")
     })
 }

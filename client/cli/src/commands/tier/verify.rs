@@ -20,13 +20,13 @@ use crate::units::{show_bytes, show_many};
 /// all say the same.
 const PROBLEMS_MAX: usize = 1000;
 
-/// Check that what should be in the tier is there and whole; exit code 1 if it is not
+/// Verify the objects in the tier; exit code 1 if any is missing or damaged
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// `name` or `namespace/name`; none means all, of the namespace if one is given with -n
+    /// `name` or `namespace/name` [default: all topics, or those of namespace -n]
     #[arg(value_name = "TOPIC")]
     topics: Vec<String>,
-    /// Only look whether objects are there and as long as they should be; reads no data
+    /// Check only that objects exist and have the right size
     #[arg(long)]
     quick: bool,
     #[command(flatten)]
@@ -73,11 +73,9 @@ async fn gather(
                 return Err(Failure::from_client("finish checking the tier", &error));
             }
             None => {
-                return Err(
-                    Failure::new("the check of the tier ended before it was through")
-                        .why("the broker ended the stream without a summary")
-                        .fix("run the same command again"),
-                );
+                return Err(Failure::new("the check of the tier ended early")
+                    .why("the broker ended the stream without a summary")
+                    .fix("run the same command again"));
             }
         }
     }
@@ -203,23 +201,22 @@ impl Verification {
             return Ok(());
         }
         let failure = Failure::new(format!(
-            "the tier is not as it should be: {}",
+            "the tier failed verification: {}",
             show_many(count as u64, "problem")
         ));
-        let unreadable = "run the same command again: what was unreadable may only have been out of \
-                          reach";
+        let unreadable = "run the same command again: the object store may have been unreachable";
         Err(match self.lost {
             0 => failure
-                .why("nothing is lost: the brokers' disks hold it, or the store did not give it")
+                .why("nothing is lost: the brokers' disks hold the records, or the store did not answer")
                 .fix(unreadable),
             lost => failure
                 .why(format!(
-                    "records of {} can be read from nowhere",
+                    "records of {} have no readable copy",
                     show_many(lost as u64, "object")
                 ))
                 .fix(
-                    "bring the objects back, from the bucket's versions or a copy of it; do not \
-                     turn tiering off or delete the topic before",
+                    "recover the objects from bucket versions or a backup; until then, do not \
+                     turn tiering off or delete the topic",
                 ),
         })
     }
@@ -261,9 +258,9 @@ impl Answer for Verification {
                 show_many(summary.partitions, "partition")
             );
             parts.push(match (summary.problems, summary.checksums) {
-                (0, true) => format!("✓ {what}: all there and whole"),
+                (0, true) => format!("✓ {what}: all present and intact"),
                 (0, false) => format!(
-                    "✓ {what}: all there and as long as they should be; checksums were not compared"
+                    "✓ {what}: all present with the right size; checksums were not compared"
                 ),
                 (problems, _) => format!("✗ {what}: {}", show_many(problems, "problem")),
             });
@@ -320,7 +317,7 @@ mod tests {
         assert!(outcome.is_ok());
         assert_eq!(
             found.table(),
-            "✓ 1,842 objects, 5.0 GiB, of 6 partitions: all there and whole"
+            "✓ 1,842 objects, 5.0 GiB, of 6 partitions: all present and intact"
         );
         let (_, found) = check(vec![summary(0, false)]).await;
         assert!(found.table().ends_with("checksums were not compared"));
@@ -335,7 +332,7 @@ mod tests {
         assert!(
             failure
                 .to_string()
-                .contains("1 object can be read from nowhere")
+                .contains("records of 1 object have no readable copy")
         );
         assert_eq!(
             found.table(),
@@ -358,7 +355,7 @@ mod tests {
     async fn a_check_that_breaks_off_is_a_failure_and_keeps_what_it_found() {
         let (outcome, found) = check(vec![problem(TierProblemKind::Length, true)]).await;
         let failure = outcome.unwrap_err();
-        assert!(failure.to_string().contains("before it was through"));
+        assert!(failure.to_string().contains("ended early"));
         assert_eq!(found.names(), ["c/t/3/0-1-u"]);
     }
 

@@ -7,18 +7,18 @@ use crate::output::{Answer, OutputArgs, columns, print};
 use crate::session::Session;
 use crate::units::show_many;
 
-/// Delete topics and their records; there is no way back
+/// Delete topics and their records permanently
 #[derive(Debug, clap::Args)]
 pub(crate) struct TopicArgs {
     /// `name` or `namespace/name`; several may be given
     #[arg(required = true, value_name = "TOPIC")]
     topics: Vec<String>,
-    /// Do not ask
+    /// Skip confirmation
     #[arg(short, long)]
     yes: bool,
 }
 
-/// Delete the oldest records; there is no way back
+/// Delete the oldest records permanently
 #[derive(Debug, clap::Args)]
 pub(crate) struct RecordArgs {
     /// `name` or `namespace/name`
@@ -26,10 +26,10 @@ pub(crate) struct RecordArgs {
     /// Only these partitions
     #[arg(short, long = "partition", value_name = "N")]
     partitions: Vec<u32>,
-    /// Delete everything below this offset, or `end` for all that is there
+    /// Delete records below this offset; `end` deletes all
     #[arg(long, value_name = "OFFSET|end", value_parser = before)]
     before: Before,
-    /// Do not ask
+    /// Skip confirmation
     #[arg(short, long)]
     yes: bool,
     #[command(flatten)]
@@ -47,7 +47,7 @@ fn before(text: &str) -> Result<Before, String> {
             .parse()
             .map(|offset| Before(Some(offset)))
             .map_err(|_| {
-                format!("{text:?} is no offset; write a number, or end for all that is there")
+                format!("{text:?} is not an offset; write a number, or end for all records")
             }),
     }
 }
@@ -67,7 +67,7 @@ pub(super) async fn topics(args: TopicArgs, session: &Session) -> Outcome {
         described.push(format!("{} with {records}", topic.name));
         found.push(topic);
     }
-    let question = format!("delete {}, for good?", described.join(", "));
+    let question = format!("delete {} permanently?", described.join(", "));
     session.talk.confirm(&question, args.yes)?;
     let mut failures = Vec::new();
     for topic in &found {
@@ -103,7 +103,7 @@ pub(super) async fn records(args: RecordArgs, session: &Session) -> Outcome {
         _ => format!("in partition {}", join(&args.partitions)),
     };
     session.talk.confirm(
-        &format!("delete {below} of {name} {places}, for good?"),
+        &format!("delete {below} of {name} {places} permanently?"),
         args.yes,
     )?;
     let request: Vec<_> = partitions.iter().map(|p| (*p, args.before.0)).collect();

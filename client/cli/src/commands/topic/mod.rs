@@ -20,14 +20,14 @@ use crate::units::show_many;
 /// Create, show and change topics
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Create a topic: headwater topic create orders --partitions 12
+    /// Create a topic
     Create {
         /// `name` or `namespace/name`
         topic: String,
-        /// How many partitions; more can be added, none taken away
+        /// Number of partitions; can only grow later
         #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u32).range(1..))]
         partitions: u32,
-        /// On how many brokers each partition is held [default: 3, or as many as there are]
+        /// Replicas per partition [default: 3, or the number of brokers if lower]
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
         replication_factor: Option<i32>,
         /// Succeed if it exists already
@@ -41,10 +41,10 @@ pub(crate) enum Command {
         #[command(flatten)]
         settings: SettingArgs,
     },
-    /// All topics, or those of the context's or the given namespace
+    /// List topics
     #[command(visible_alias = "ls")]
     List(#[command(flatten)] ListArgs),
-    /// A topic with its settings and partitions
+    /// Show a topic's settings and partitions
     #[command(visible_alias = "get")]
     Describe {
         /// `name` or `namespace/name`
@@ -52,17 +52,17 @@ pub(crate) enum Command {
         #[command(flatten)]
         output: OutputArgs,
     },
-    /// Change settings: headwater topic edit orders --retention 7d
+    /// Change a topic's settings
     Edit {
         /// `name` or `namespace/name`
         topic: String,
-        /// On how many brokers each partition is held from now on
+        /// New number of replicas per partition
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
         replication_factor: Option<i32>,
         /// Check everything, change nothing
         #[arg(long)]
         dry_run: bool,
-        /// Do not ask; only turning tiering off does
+        /// Skip confirmation when turning tiering off
         #[arg(short, long)]
         yes: bool,
         #[command(flatten)]
@@ -70,23 +70,23 @@ pub(crate) enum Command {
         #[command(flatten)]
         settings: SettingArgs,
     },
-    /// Delete topics and their records; there is no way back
+    /// Delete topics and their records permanently
     #[command(visible_alias = "rm")]
     Delete(delete::TopicArgs),
-    /// Grow a topic to so many partitions; keys go to other partitions from then on
+    /// Add partitions; this changes which partition a key maps to
     AddPartitions {
         /// `name` or `namespace/name`
         topic: String,
-        /// Partitions in all afterwards
+        /// New total number of partitions
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
         to: u32,
-        /// Do not ask
+        /// Skip confirmation
         #[arg(short, long)]
         yes: bool,
         #[command(flatten)]
         output: OutputArgs,
     },
-    /// Delete the oldest records; there is no way back
+    /// Delete the oldest records permanently
     DeleteRecords(delete::RecordArgs),
 }
 
@@ -141,7 +141,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             if topics.is_empty() {
                 let place = namespace.map_or(String::new(), |name| format!(" in namespace {name}"));
                 session.talk.note(format!(
-                    "there are no topics{place} yet; `headwater topic create NAME` makes one"
+                    "there are no topics{place} yet; `headwater topic create NAME` creates one"
                 ));
             }
             print(args.output.output, &TopicList::from(topics))
@@ -165,7 +165,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let SettingArgs { config, mut paths } = settings;
             paths.extend(replication_factor.map(|_| "replication_factor"));
             if paths.is_empty() {
-                return Err(Failure::usage("nothing is to be changed")
+                return Err(Failure::usage("no setting was given")
                     .fix(format!("headwater topic edit {topic} --retention 7d")));
             }
             let (admin, target) = session.admin("change a topic").await?;
@@ -201,8 +201,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let now = show_many(get(&admin, &name).await?.partitions, "partition");
             session.talk.confirm(
                 &format!(
-                    "{name} has {now}; with {to}, new records of a key go to another \
-                     partition than its old ones. Go on?"
+                    "{name} has {now}; with {to}, new records of a key go to another partition \
+                     than its old ones. Continue?"
                 ),
                 yes,
             )?;

@@ -90,7 +90,7 @@ mod tests {
             config(true, DAY, -1),
             config(false, DAY, -1),
             true,
-            "stays readable until retention takes it",
+            "stay readable until they expire",
         );
     }
 
@@ -103,7 +103,7 @@ mod tests {
             (DAY, 1 << 30, "appended, and earlier while a partition"),
             (0, -1, "as soon as they are in the tier"),
             (-1, 0, "as soon as they are in the tier"),
-            (-1, -1, "only when retention takes the records"),
+            (-1, -1, "only when the records expire"),
         ];
         for (ms, bytes, words) in cases {
             check(before, config(true, ms, bytes), false, words);
@@ -114,8 +114,8 @@ mod tests {
     fn what_local_retention_drops_does_not_come_back() {
         let day = config(true, DAY, -1);
         let hour = config(true, DAY / 24, -1);
-        check(day, hour, false, "when this is taken back");
-        check(hour, day, false, "those that are gone already");
+        check(day, hour, false, "if you undo this");
+        check(hour, day, false, "copies that are already deleted");
     }
 
     #[test]

@@ -135,10 +135,10 @@ fn nobody_changes_or_deletes_it() {
     for command in [change, delete] {
         refused(&image, command, "TOPIC_NOT_FOUND", &message);
     }
-    let message = format!("topic id {id} is in use; draw another");
+    let message = format!("topic id {id} is in use; generate another");
     let namesake = Command::CreateTopic(create("new", ID, 1));
     refused(&image, namesake, "TOPIC_ID_USED", &message);
-    let message = format!("topic id {} is in use; draw another", topic_id(1));
+    let message = format!("topic id {} is in use; generate another", topic_id(1));
     let mut without = cluster(1);
     create_topic(&mut without, "orders", 1, 1);
     refused(&without, create_groups_topic(1), "TOPIC_ID_USED", &message);

@@ -150,13 +150,14 @@ fn few_replicas_catch_up_on_a_broker_at_a_time() {
 fn a_move_that_cannot_be_is_refused() {
     let mut image = four();
     let invalid = "INVALID_FIELD";
-    let wanted = "name 3 different brokers, as many as are to hold a partition of default/orders";
+    let wanted = "name 3 different brokers, one for each replica of default/orders";
     for (replicas, given) in [(&[1, 2][..], "[1, 2]"), (&[1, 2, 2], "[1, 2, 2]")] {
         let message = format!("replicas is {given:?}; {wanted}");
         refused(&image, moving(&[to(0, replicas)]), invalid, &message);
     }
     fence(&mut image, 4);
-    let message = "replicas is \"[1, 2, 4]\"; broker 4 is not live, or is drained, and takes none";
+    let message =
+        "replicas is \"[1, 2, 4]\"; broker 4 is down or drained and accepts no new replicas";
     refused(&image, moving(&[to(0, &[1, 2, 4])]), invalid, message);
     let gone = image.apply(&moving(&[to(7, &[1, 2, 4])]));
     assert_eq!(gone, Ok(Applied::Nothing));
@@ -169,8 +170,7 @@ fn a_broker_leads_with_loss_where_nobody_leads() {
         partition: FIRST,
         broker: BrokerId(broker),
     };
-    let message =
-        "partition is \"default/orders/0\"; broker 1 leads it, and nothing has to be lost";
+    let message = "partition is \"default/orders/0\"; broker 1 already leads the partition";
     refused(&image, lead(2), "INVALID_FIELD", message);
     for broker in [2, 3, 1] {
         restart(&mut image, broker, LostWrites::Any);
@@ -206,7 +206,8 @@ fn a_broker_that_leaves_is_retired_once_it_holds_nothing_and_never_returns() {
     let retire = Command::RetireBroker {
         broker: BrokerId(3),
     };
-    let message = "broker is \"3\"; it holds replicas, or is not to leave; decommission it first";
+    let message =
+        "broker is \"3\"; the broker still holds replicas or is not leaving; decommission it first";
     refused(&image, retire.clone(), "INVALID_FIELD", message);
     set_duty(&mut image, 3, Duty::Leaving);
     refused(&image, retire.clone(), "INVALID_FIELD", message);
@@ -215,7 +216,7 @@ fn a_broker_that_leaves_is_retired_once_it_holds_nothing_and_never_returns() {
     assert_eq!(image.apply(&retire), Ok(Applied::BrokerRetired));
     assert_eq!(image.apply(&retire), Ok(Applied::Nothing));
     assert_eq!(Image::decode(&image.encode()), Ok(image.clone()));
-    let message = "this data directory was broker 3, which has left the cluster for good; start \
+    let message = "this data directory was broker 3, which was decommissioned; start \
                    with an empty one to join again";
     refused(&image, register(3, &[3, 9]), "BROKER_RETIRED", message);
     let mut next = registration(5, &[5]);

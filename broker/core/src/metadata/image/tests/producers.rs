@@ -74,8 +74,7 @@ fn full() -> Image {
 #[test]
 fn a_new_name_takes_the_place_of_the_one_that_was_unused_longest_and_for_a_week() {
     let mut image = full();
-    let message = "named producers are limited to 100000; reuse names, or leave the name away to \
-                   get an id of your own";
+    let message = "named producers are limited to 100000; reuse names, or omit the name to get a new producer id";
     let week_later = NOW_MS + NAMED_PRODUCER_UNUSED_MS_MIN;
     for time_ms in [0, NOW_MS, week_later - 1] {
         let new = init_producer("new", time_ms);

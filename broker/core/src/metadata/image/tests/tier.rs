@@ -291,7 +291,7 @@ fn heads_of_deleted_topics_are_bounded() {
     image.clone().apply(&delete_next).unwrap();
     image.apply(&command).unwrap();
     let message = "partitions of deleted topics that are in the tier are limited to 1000000; \
-                   bring back the tier, so that their objects can go";
+                   restore access to the object store, so that their objects can be deleted";
     refused(&image, delete_next, "LIMIT_EXCEEDED", message);
 }
 
@@ -358,7 +358,7 @@ fn an_image_of_before_the_tier_takes_nothing_of_it_until_its_level_is_raised() {
     assert_eq!(image.feature_level(), 1, "and all else goes on as it was");
 
     let raise = |level| Command::RaiseFeatureLevel { level };
-    let message = "feature level 2 is above 1, which is what every broker knows; upgrade them";
+    let message = "feature level 2 is above 1, the highest that all brokers support; upgrade them";
     refused(&image, raise(2), "FEATURE_LEVEL_UNKNOWN", message);
     assert_eq!(image.apply(&raise(1)), Ok(Applied::Nothing));
     image.apply(&register(1, &[2, 3])).unwrap();
@@ -376,7 +376,7 @@ fn an_image_of_before_the_tier_takes_nothing_of_it_until_its_level_is_raised() {
 #[test]
 fn a_level_is_raised_only_as_far_as_every_broker_knows() {
     let mut image = cluster(2);
-    let message = "feature level 6 is above 5, which is what every broker knows; upgrade them";
+    let message = "feature level 6 is above 5, the highest that all brokers support; upgrade them";
     let raise = Command::RaiseFeatureLevel { level: 6 };
     refused(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut newer = registration(1, &[1, 2]);

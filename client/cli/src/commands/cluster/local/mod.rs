@@ -26,7 +26,7 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(200);
 /// After this it is said where to look.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Start a cluster of several brokers on this machine: headwater cluster start --brokers 3
+/// Start a local cluster of several brokers
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Each broker is a process of its own, with a folder, a log and a configuration file in the data
@@ -36,7 +36,7 @@ directory. They listen on 127.0.0.1 only: the first on 7650 (clients), 9092 (Kaf
 The same command on the same directory brings the cluster back with its data. With a higher
 --brokers more of them join. Remove the directory to start afresh.")]
 pub(crate) struct StartArgs {
-    /// How many brokers [default: those that the data directory has, or 3]
+    /// Number of brokers [default: as in the data directory, or 3]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=9))]
     brokers: Option<u16>,
     /// Data directory of the cluster
@@ -95,7 +95,7 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
                     if started.elapsed() > PATIENCE && !std::mem::replace(&mut is_late, true) {
                         let logs = args.data_dir.join("broker-*.log");
                         let logs = logs.display();
-                        session.talk.note(format!("not all are there yet; {logs} say what they wait for"));
+                        session.talk.note(format!("some brokers are not ready yet; see {logs}"));
                     }
                     continue;
                 }
@@ -113,7 +113,7 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
     tokio::select! {
         () = processes.stop() => {}
         _ = stop_signal() => {
-            return Err(Failure::new("not waited for the brokers").why("they still stop by themselves"));
+            return Err(Failure::new("interrupted while the brokers were stopping").why("the brokers finish stopping in the background"));
         }
     }
     let took = show_duration(stopping.elapsed());
@@ -169,7 +169,11 @@ struct Page<'a> {
 impl Page<'_> {
     fn ended(&self, ended: &Ended, is_last: bool) -> Outcome {
         let paint = self.session.talk.out;
-        let others = if is_last { "" } else { "; the others go on" };
+        let others = if is_last {
+            ""
+        } else {
+            "; the others keep running"
+        };
         let Ended { name, why, log } = ended;
         let log = log.display();
         line(&format!(

@@ -1,0 +1,219 @@
+//! Every command in a shell block of the documents runs here, or [`NOT_RUN`] says why not.
+//!
+//! Subcommands and flags of `headwater` are also checked in running text and in commands that do not run.
+
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use crate::broker::Broker;
+use crate::cluster::{Cluster, choose_ports};
+use crate::support::{finish, program, run};
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
+/// Pages whose `headwater` commands run against a quickstart broker.
+const ONE_BROKER: &[&str] = &[
+    "README.md",
+    "docs/groups.md",
+    "docs/records.md",
+    "docs/operations/sizing.md",
+    "docs/operations/standalone.md",
+    "docs/operations/tiering.md",
+];
+
+/// The page whose `headwater` commands run against three brokers.
+const THREE_BROKERS: &str = "docs/operations/cluster.md";
+
+/// Start of `page#heading`, start of the command, and why it does not run here. An empty start matches everything.
+#[rustfmt::skip]
+const NOT_RUN: &[(&str, &str, &str)] = &[
+    ("", "kind ", "needs Docker; not tested"),
+    ("", "docker ", "needs Docker and a registry; not tested"),
+    ("README.md#On Kubernetes", "", ".ci/run executes this block"),
+    ("README.md", "cargo ", ".ci/run executes these lines"),
+    ("README.md", "export PATH", "this test sets PATH itself"),
+    ("CONTRIBUTING.md", "", "these commands start the tests and generators"),
+    ("", "cargo xtask ", "takes minutes; .ci/run builds the image and runs a short benchmark"),
+    ("", "helm ", "needs Kubernetes; e2e/tests/kubernetes installs, upgrades and uninstalls"),
+    ("", "kubectl ", "needs Kubernetes; e2e/tests/kubernetes tests the operations, not these lines"),
+    ("", "headwater k8s ", "needs Kubernetes; kubernetes.rs runs it against a mock"),
+    ("", "headwater context import ", "needs Kubernetes; .ci/run executes it from the README"),
+    ("", "headwater cluster start ", "uses fixed ports; this test starts it on free ones"),
+    ("docs/clients.md", "", "needs Kafka clients; e2e/tests/kafka runs them"),
+    ("README.md", "kcat ", "needs kcat; e2e/tests/kafka runs it"),
+    ("docs/grpc.md", "grpcurl ", "needs grpcurl; e2e/tests/grpcurl.rs runs it"),
+    ("docs/guides/spring-boot.md", "", "needs a JDK; e2e/tests/spring_boot runs the example"),
+    ("docs/operations/cluster.md#On three machines", "", "needs three hosts; e2e/tests/cluster uses loopback"),
+    ("docs/operations/standalone.md", "sudo ", "changes the host; e2e/tests/installation.rs installs into a directory"),
+    ("docs/operations/tiering.md#Disaster recovery", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
+    ("clients/", "", "needs other toolchains; .ci/run runs these programs"),
+    ("examples/", "", "needs other toolchains; examples/check builds these programs"),
+    ("proto/record/fuzz/", "", "needs cargo-fuzz; not tested"),
+    ("sim/", "cargo run ", "needs a release build; .ci/run runs the simulator"),
+];
+
+#[test]
+fn every_command_runs_or_has_a_reason() {
+    let all: Vec<_> = pages("").iter().flat_map(|page| commands(page)).collect();
+    let untested: Vec<_> = all
+        .iter()
+        .filter(|one| !one.runs() && one.exemption().is_none())
+        .collect();
+    assert!(
+        untested.is_empty(),
+        "run these, or add them to NOT_RUN: {untested:#?}"
+    );
+    for (index, row) in NOT_RUN.iter().enumerate() {
+        let used = all.iter().any(|one| one.exemption() == Some(index));
+        assert!(used, "no command matches {row:?}");
+    }
+}
+
+#[test]
+fn the_commands_for_one_broker_succeed() {
+    for page in ONE_BROKER {
+        execute(page, &Broker::start().endpoint);
+    }
+}
+
+#[test]
+fn the_commands_for_three_brokers_succeed() {
+    let dir = tempfile::tempdir().expect("a directory");
+    choose_ports(dir.path(), 3);
+    let cluster = Cluster::start(dir.path());
+    execute(THREE_BROKERS, &cluster.endpoint);
+}
+
+#[test]
+fn every_subcommand_and_flag_in_the_documents_exists() {
+    for page in pages("") {
+        let (text, blocks) = (read(&page), commands(&page));
+        let inline = text
+            .lines()
+            .flat_map(|line| line.split('`').skip(1).step_by(2));
+        let all = inline.chain(blocks.iter().map(|one| one.text.as_str()));
+        for arguments in all.filter_map(headwater_arguments) {
+            // The parser rejects unknown words before it reaches --help.
+            let words: Vec<_> = arguments.split_whitespace().chain(["--help"]).collect();
+            let run = run(&words);
+            let names_a_flag = run.stderr.contains("a value is required");
+            assert!(
+                run.code == Some(0) || names_a_flag,
+                "{page}: headwater {arguments}\n{}",
+                run.stderr
+            );
+        }
+    }
+}
+
+/// A command in a shell block.
+#[derive(Debug)]
+struct Documented {
+    page: String,
+    heading: String,
+    text: String,
+}
+
+impl Documented {
+    /// The first matching row of [`NOT_RUN`].
+    fn exemption(&self) -> Option<usize> {
+        let own = format!("{}#{}", self.page, self.heading);
+        NOT_RUN
+            .iter()
+            .position(|(place, start, _)| own.starts_with(place) && self.text.starts_with(start))
+    }
+
+    fn runs(&self) -> bool {
+        (ONE_BROKER.contains(&self.page.as_str()) || self.page == THREE_BROKERS)
+            && headwater_arguments(&self.text).is_some()
+            && self.exemption().is_none()
+    }
+}
+
+fn headwater_arguments(pipeline: &str) -> Option<&str> {
+    pipeline
+        .split(" | ")
+        .find_map(|part| part.strip_prefix("headwater "))
+}
+
+/// Runs a page's commands in order, each in a shell.
+fn execute(page: &str, endpoint: &str) {
+    let commands: Vec<_> = commands(page)
+        .into_iter()
+        .filter(Documented::runs)
+        .collect();
+    assert!(!commands.is_empty(), "{page} has no commands to run");
+    let program = program();
+    let folder = Path::new(program.get_program()).parent().expect("a folder");
+    let variables = || {
+        program
+            .get_envs()
+            .filter_map(|(name, value)| Some((name, value?)))
+    };
+    for command in commands {
+        let run = finish(
+            Command::new("/bin/sh")
+                .args(["-c", &command.text])
+                .env_clear()
+                .envs(variables())
+                .env("PATH", folder)
+                .env("HEADWATER_ENDPOINT", endpoint)
+                .stdin(Stdio::null()),
+        );
+        assert_eq!(run.code, Some(0), "{command:?}\n{}", run.stderr);
+    }
+}
+
+/// The commands in a page's shell blocks, without comments.
+fn commands(page: &str) -> Vec<Documented> {
+    let text = read(page).replace("\\\n", "").replace("|\n    ", "| ");
+    let (mut heading, mut language) = ("", None);
+    let mut found = Vec::new();
+    for line in text.lines().map(str::trim) {
+        if let Some(name) = line.strip_prefix("```") {
+            language = language.is_none().then_some(name);
+            continue;
+        }
+        let command = match language {
+            Some("sh" | "bash" | "shell") if !line.starts_with('#') => line,
+            Some("console") => line.strip_prefix("$ ").unwrap_or_default(),
+            None if line.starts_with('#') => {
+                heading = line.trim_start_matches(['#', ' ']);
+                continue;
+            }
+            _ => continue,
+        };
+        let (command, _comment) = command.split_once(" # ").unwrap_or((command, ""));
+        if !command.is_empty() {
+            found.push(Documented {
+                page: page.to_owned(),
+                heading: heading.to_owned(),
+                text: command.to_owned(),
+            });
+        }
+    }
+    found
+}
+
+/// The Markdown files below a folder, which is empty or ends with a slash.
+fn pages(folder: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(Path::new(ROOT).join(folder)).expect("a folder") {
+        let entry = entry.expect("an entry");
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.starts_with('.') || name == "target" || name == "node_modules" {
+            continue;
+        }
+        if entry.file_type().expect("a type").is_dir() {
+            found.extend(pages(&format!("{folder}{name}/")));
+        } else if name.ends_with(".md") {
+            found.push(format!("{folder}{name}"));
+        }
+    }
+    found
+}
+
+fn read(page: &str) -> String {
+    fs::read_to_string(Path::new(ROOT).join(page)).expect("a page")
+}

@@ -1,0 +1,77 @@
+//! Links in the documents and paths on the map lead somewhere.
+
+use std::fs;
+
+use super::{expect_none, files};
+use crate::repository;
+
+#[test]
+fn every_path_on_the_map_exists() {
+    let map = fs::read_to_string(repository().join("ARCHITECTURE.md")).unwrap();
+    let findings: Vec<_> = map
+        .lines()
+        .flat_map(code_spans)
+        .filter(|span| span.contains('/') && !repository().join(span).exists())
+        .map(str::to_owned)
+        .collect();
+    expect_none("missing paths in ARCHITECTURE.md", &findings);
+}
+
+#[test]
+fn every_task_on_the_map_names_up_to_three_places_that_contain_its_identifiers() {
+    let map = fs::read_to_string(repository().join("ARCHITECTURE.md")).unwrap();
+    let (_, section) = map.split_once("## Where do I change …\n\n").unwrap();
+    let table = section.lines().take_while(|line| line.starts_with('|'));
+    let rows: Vec<_> = table.skip(2).collect();
+    assert!(!rows.is_empty());
+    for row in rows {
+        let (paths, names): (Vec<_>, Vec<_>) = code_spans(row).partition(|span| span.contains('/'));
+        assert!((1..=3).contains(&paths.len()), "{row}");
+        for name in names {
+            let source = fs::read_to_string(repository().join(paths[0])).unwrap();
+            assert!(source.contains(name), "{name} is not in {}", paths[0]);
+        }
+    }
+}
+
+#[test]
+fn every_relative_link_leads_to_a_file_and_a_heading() {
+    let mut findings = Vec::new();
+    for (page, text) in files() {
+        if page.extension().is_none_or(|extension| extension != "md") {
+            continue;
+        }
+        let links = text.split("](").skip(1);
+        let links = links.filter_map(|rest| rest.split(')').next());
+        for link in links.filter(|link| !link.contains("://")) {
+            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let mut target = repository().join(&page);
+            if !file.is_empty() {
+                target.set_file_name(file);
+            }
+            let found = match anchor {
+                "" => target.exists(),
+                _ => fs::read_to_string(target).is_ok_and(|text| has_anchor(&text, anchor)),
+            };
+            if !found {
+                findings.push(format!("{}: {link}", page.display()));
+            }
+        }
+    }
+    expect_none("broken links", &findings);
+}
+
+fn code_spans(line: &str) -> impl Iterator<Item = &str> {
+    line.split('`').skip(1).step_by(2)
+}
+
+/// Whether a heading has this anchor, by GitHub's rule.
+fn has_anchor(text: &str, anchor: &str) -> bool {
+    text.lines()
+        .filter(|line| line.starts_with('#'))
+        .any(|line| {
+            let mut heading = line.trim_start_matches(['#', ' ']).to_lowercase();
+            heading.retain(|letter| letter.is_alphanumeric() || " -_".contains(letter));
+            heading.replace(' ', "-") == anchor
+        })
+}
