@@ -1184,6 +1184,12 @@ spec:
                       description: UID of the volume claim.
                       nullable: true
                       type: string
+                    joined:
+                      default: false
+                      description: |-
+                        Whether the broker on this claim was seen as a member. Only such a claim is deleted when its
+                        broker has left.
+                      type: boolean
                     node:
                       description: The node that the pod ran on last.
                       nullable: true

@@ -127,7 +127,7 @@ pub const HEARTBEAT_DEFAULT: Duration = Duration::from_secs(5);
 /// The least that a client may ask for: a heartbeat names every partition.
 pub const HEARTBEAT_MIN: Duration = Duration::from_millis(100);
 
-/// A long poll ends this much before the caller's deadline, so that the answer is in time.
+/// A long poll ends a tenth before the caller's deadline, and at least this much, so that the answer is in time.
 pub const DEADLINE_MARGIN: Duration = Duration::from_millis(50);
 
 /// How long a client should wait before it connects again to a broker that stops.

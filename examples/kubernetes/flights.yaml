@@ -1,9 +1,10 @@
-# A cluster of one broker, and a topic in it. Its name in the cluster is NAMESPACE/flights.
+# A cluster of three brokers, and a topic in it. Its name in the cluster is NAMESPACE/flights.
 apiVersion: headwater.dev/v1alpha1
 kind: Cluster
 metadata:
   name: demo
 spec:
+  replicas: 3
   storage:
     size: 10Gi
 ---

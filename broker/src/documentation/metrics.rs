@@ -35,6 +35,7 @@ fn with_samples() -> Registry {
     let metrics = Metrics::register(&mut registry);
     metrics.observe_error(Reason::Denied);
     metrics.observe_request("Produce", Duration::ZERO);
+    metrics.findings.show(&[]);
     let topic = GroupTopic {
         namespace: String::new(),
         group: String::new(),

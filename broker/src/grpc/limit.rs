@@ -60,7 +60,7 @@ pub(super) fn deadline(metadata: &MetadataMap) -> Option<Duration> {
         "n" => Duration::from_nanos(count),
         _ => return None,
     };
-    Some(timeout.saturating_sub(DEADLINE_MARGIN))
+    Some(timeout.saturating_sub(DEADLINE_MARGIN.max(timeout / 10)))
 }
 
 /// The connection that a call came by.

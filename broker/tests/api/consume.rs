@@ -119,7 +119,7 @@ async fn a_long_poll_without_records_ends_before_the_callers_deadline() {
         min_bytes: 1,
         ..v1::FetchRequest::default()
     });
-    request.set_timeout(Duration::from_millis(500));
+    request.set_timeout(Duration::from_secs(10));
     let response = harness.consumer.fetch(request).await.unwrap().into_inner();
     assert!(response.partitions[0].records.is_empty());
 }
