@@ -58,7 +58,13 @@ pub(super) async fn commit(caller: &Caller, request: OffsetCommitRequest) -> Off
         )?;
         broker.commit_classic(principal, &group, by, offsets).await
     };
-    let mut codes = judged.codes(caller, committed.await);
+    // Admin clients and MirrorMaker 2 recognise an active group by UNKNOWN_MEMBER_ID.
+    let mut codes = judged.codes(caller, committed.await).map(|code| {
+        match code == i16::from(ErrorCode::NonEmptyGroup) {
+            true => ErrorCode::UnknownMemberId.into(),
+            false => code,
+        }
+    });
     let topics = request.topics.into_iter().map(|asked| {
         let partitions = asked.partitions.iter();
         let partitions = partitions.map(|partition| OffsetCommitResponsePartition {

@@ -22,7 +22,8 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         return code;
     }
     match error.reason() {
-        Reason::InvalidField | Reason::InvalidRequest => Code::InvalidRequest,
+        Reason::InvalidField => of_field(error),
+        Reason::InvalidRequest => Code::InvalidRequest,
         Reason::InvalidName | Reason::TopicNameCollides => Code::InvalidTopicException,
         Reason::InvalidBatch | Reason::ControlBatch => Code::InvalidRecord,
         Reason::InvalidConfig => Code::InvalidConfig,
@@ -97,6 +98,18 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::WrongStorage
         | Reason::DiskNotEmpty
         | Reason::WrongCluster => Code::UnknownServerError,
+    }
+}
+
+/// Kafka has specific codes for some invalid fields.
+fn of_field(error: &BrokerError) -> ErrorCode {
+    match (error, error.field()) {
+        (BrokerError::Metadata(_), Some("partitions")) | (_, Some("num_partitions" | "count")) => {
+            ErrorCode::InvalidPartitions
+        }
+        (_, Some("replication_factor")) => ErrorCode::InvalidReplicationFactor,
+        (_, Some("before_offset")) => ErrorCode::OffsetOutOfRange,
+        _ => ErrorCode::InvalidRequest,
     }
 }
 

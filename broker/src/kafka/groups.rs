@@ -72,10 +72,18 @@ pub(super) fn coordinators(
                     "no broker coordinates the group at present",
                 ),
             },
-            TRANSACTION => (
-                ErrorCode::TransactionalIdAuthorizationFailed,
-                "Headwater has no transactions: remove transactional.id from the producer",
-            ),
+            TRANSACTION => {
+                // Most clients drop the message of the response and report an authorization failure.
+                let client = caller.client.map(tracing::field::display);
+                tracing::warn!(
+                    client,
+                    "refused a Kafka producer with a transactional.id: transactions are not supported"
+                );
+                (
+                    ErrorCode::TransactionalIdAuthorizationFailed,
+                    "Headwater has no transactions: remove transactional.id from the producer",
+                )
+            }
             _ => (ErrorCode::InvalidRequest, "only groups have a coordinator"),
         };
         Coordinator {

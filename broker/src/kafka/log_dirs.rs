@@ -117,7 +117,7 @@ async fn delete(
         -1 => None,
         offset => Some(Offset::from_i64(offset).ok_or_else(|| {
             BrokerError::invalid(
-                "offset",
+                "before_offset",
                 format!("{offset} is negative; -1 means all records"),
             )
         })?),

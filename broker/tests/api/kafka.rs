@@ -1,6 +1,7 @@
 //! Kafka clients, by the crate kafka-protocol: what they store, find and are told, and that no foreign byte harms others.
 
 mod client;
+mod codes;
 mod frames;
 
 use bytes::Bytes;

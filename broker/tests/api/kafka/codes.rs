@@ -1,0 +1,93 @@
+//! Refused admin requests get the error codes that Kafka gives.
+
+use kafka_protocol::messages::create_partitions_request::CreatePartitionsTopic;
+use kafka_protocol::messages::delete_records_request::{
+    DeleteRecordsPartition, DeleteRecordsTopic,
+};
+use kafka_protocol::messages::join_group_request::JoinGroupRequestProtocol;
+use kafka_protocol::messages::offset_commit_request::{
+    OffsetCommitRequestPartition, OffsetCommitRequestTopic,
+};
+use kafka_protocol::messages::{
+    CreatePartitionsRequest, DeleteRecordsRequest, GroupId, JoinGroupRequest, OffsetCommitRequest,
+};
+
+use super::*;
+
+const OFFSET_OUT_OF_RANGE: i16 = 1;
+const UNKNOWN_MEMBER_ID: i16 = 25;
+const INVALID_PARTITIONS: i16 = 37;
+const INVALID_REPLICATION_FACTOR: i16 = 38;
+
+/// Applications tell by this code that another instance has added the partitions first.
+#[tokio::test]
+async fn a_partition_count_that_adds_nothing_is_invalid_partitions() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create("t", 2).await;
+    for count in [-1, 1, 2] {
+        let topic = CreatePartitionsTopic::default()
+            .with_name(topic_name("t"))
+            .with_count(count);
+        let request = CreatePartitionsRequest::default().with_topics(vec![topic]);
+        let answer = kafka.ask(3, &request).await;
+        assert_eq!(answer.results[0].error_code, INVALID_PARTITIONS, "{count}");
+    }
+}
+
+#[tokio::test]
+async fn invalid_counts_of_a_new_topic_have_kafkas_codes() {
+    let (_harness, mut kafka) = start(&[]).await;
+    for (partitions, replicas, code) in [
+        (0, 1, INVALID_PARTITIONS),
+        (-2, 1, INVALID_PARTITIONS),
+        (1, 0, INVALID_REPLICATION_FACTOR),
+        (1, -2, INVALID_REPLICATION_FACTOR),
+        (1, 2, INVALID_REPLICATION_FACTOR),
+    ] {
+        let topic = CreatableTopic::default()
+            .with_name(topic_name("t"))
+            .with_num_partitions(partitions)
+            .with_replication_factor(replicas);
+        let request = CreateTopicsRequest::default().with_topics(vec![topic]);
+        let answer = kafka.ask(7, &request).await;
+        assert_eq!(answer.topics[0].error_code, code, "{partitions} {replicas}");
+    }
+}
+
+#[tokio::test]
+async fn deleting_records_outside_of_the_log_is_out_of_range() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create("t", 1).await;
+    for offset in [-2, 1] {
+        let topic = DeleteRecordsTopic::default()
+            .with_name(topic_name("t"))
+            .with_partitions(vec![DeleteRecordsPartition::default().with_offset(offset)]);
+        let request = DeleteRecordsRequest::default().with_topics(vec![topic]);
+        let code = kafka.ask(2, &request).await.topics[0].partitions[0].error_code;
+        assert_eq!(code, OFFSET_OUT_OF_RANGE, "{offset}");
+    }
+}
+
+#[tokio::test]
+async fn setting_the_offsets_of_an_active_group_is_unknown_member() {
+    let (mut harness, mut kafka) = start(&[("groups.first_rebalance_delay", "0s")]).await;
+    harness.create("t", 1).await;
+    let group = GroupId("workers".into());
+    let join = JoinGroupRequest::default()
+        .with_group_id(group.clone())
+        .with_session_timeout_ms(60_000)
+        .with_rebalance_timeout_ms(60_000)
+        .with_protocol_type("connect".into())
+        .with_protocols(vec![
+            JoinGroupRequestProtocol::default().with_name("default".into()),
+        ]);
+    assert_eq!(kafka.ask(3, &join).await.error_code, 0);
+    let topic = OffsetCommitRequestTopic::default()
+        .with_name(topic_name("t"))
+        .with_partitions(vec![OffsetCommitRequestPartition::default()]);
+    let commit = OffsetCommitRequest::default()
+        .with_group_id(group)
+        .with_topics(vec![topic]);
+    let code = kafka.ask(8, &commit).await.topics[0].partitions[0].error_code;
+    assert_eq!(code, UNKNOWN_MEMBER_ID);
+}
