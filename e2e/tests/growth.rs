@@ -82,7 +82,7 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
                 format!("node_name=broker-{number}"),
                 format!("listen.internal={}", internal[number]),
                 format!("internal.secret_file={}", secret.display()),
-                format!("tier.url=fs:{}", tier.display()),
+                format!("tier.url=fs://{}", tier.display()),
             ],
             ..BrokerOptions::default()
         })

@@ -119,8 +119,8 @@ impl Broker {
             return Ok(());
         }
         let message = format!(
-            "topic {} has records in a tier that not all brokers reach; stop the broker that has it, move its objects \
-             to a shared store under the same keys, and start every broker with that store as tier.url",
+            "topic {} has records in a tier that not all brokers reach, such as fs: in a data directory; stop the broker \
+             that has it, move its objects to a shared store under the same keys, and set tier.url on every broker",
             topic.name
         );
         Err(BrokerError::invalid(field, message))

@@ -36,7 +36,22 @@ async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec<Harness> {
             }
         }
     };
-    join_all(dirs.into_iter().enumerate().map(start)).await
+    let brokers = join_all(dirs.into_iter().enumerate().map(start)).await;
+    // New partitions avoid a broker that is still fenced.
+    for harness in &brokers {
+        let mut topology = harness.broker.facade().metadata.watch_topology();
+        while harness
+            .broker
+            .image()
+            .brokers()
+            .filter(|broker| !broker.fenced)
+            .count()
+            < brokers.len()
+        {
+            topology.changed().await.unwrap();
+        }
+    }
+    brokers
 }
 
 /// Starts one that forms a cluster or not, at an internal address, and joins another's.
@@ -147,21 +162,10 @@ async fn a_released_broker_with_a_tier_grows_once_all_brokers_reach_the_tier() {
         &[("tier.url", "fs:")],
     )
     .await;
-    private[0].create("on-both", 1).await;
-    wait(&private[0], "on-both", |partition| partition.isr.len() == 2).await;
     let away = v1::DecommissionBrokerRequest {
         broker_id: 1,
         validate_only: false,
     };
-    let name = "on-both".to_owned();
-    private[0]
-        .topics
-        .delete_topic(v1::DeleteTopicRequest {
-            name,
-            ..Default::default()
-        })
-        .await
-        .unwrap();
     let refused = private[0]
         .cluster
         .decommission_broker(away)
@@ -174,7 +178,7 @@ async fn a_released_broker_with_a_tier_grows_once_all_brokers_reach_the_tier() {
 
     let (old, shared) = (fixture("data-0.1-level-2"), empty());
     std::fs::rename(old.path().join("tier"), shared.path()).unwrap();
-    let url = format!("fs:{}", shared.path().display());
+    let url = format!("fs://{}", shared.path().display());
     let mut brokers = start_with(vec![old, empty(), empty()], &[("tier.url", &url)]).await;
     grow(&mut brokers[0], "kept").await;
     wait(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;

@@ -189,8 +189,9 @@ impl<'a> Recovery<'a> {
                 }
             }
         }
-        // A crash has interrupted `Log::begin_anew`: the segments are those of the old log.
-        if self.end < self.starts.local
+        // After a crash in `Log::begin_anew` the segments are those of the old log.
+        if Offset::ZERO < self.starts.local
+            && self.end <= self.starts.local
             && let Some(producers) = self.opening.producers(self.starts.local)?
         {
             self.producers = producers;

@@ -149,10 +149,11 @@ async fn what_many_cold_readers_hold_stays_within_their_part_of_the_memory() {
     let mut cold = readers(&harness, 200, PARTITIONS).await;
     // All have looked at the disk first, within the memory of all, and the number has been taken since.
     tokio::time::sleep(Duration::from_secs(3)).await;
-    until("they hold some", async || harness.metric(HELD).await > 0.0).await;
+    let part = (FETCH_BYTES / COLD_BUDGET_PART) as f64;
+    let have_left_the_disk = async || (1.0..=part).contains(&harness.metric(HELD).await);
+    until("they hold some of their part", have_left_the_disk).await;
     for _ in 0..3 {
         let held = harness.metric(HELD).await;
-        let part = (FETCH_BYTES / COLD_BUDGET_PART) as f64;
         assert!(0.0 < held && held <= part, "{held} of {part}");
         tokio::time::sleep(Duration::from_secs(1)).await;
     }

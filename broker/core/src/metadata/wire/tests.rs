@@ -283,14 +283,14 @@ struct LaterEnvelope {
 #[test]
 fn a_command_of_a_higher_feature_level_is_never_skipped() {
     let later = LaterEnvelope {
-        feature_level: 5,
+        feature_level: 6,
         body: vec![1],
     }
     .encode_to_vec();
     let newer = WireError::Newer {
         what: "feature level",
-        found: 5,
-        known: 4,
+        found: 6,
+        known: 5,
     };
     assert_eq!(decode_command(&later), Err(newer));
 }
