@@ -148,7 +148,14 @@ pub(super) fn epoch_ends(
     let image = caller.broker.image();
     let end = |topic: &str, asked: &OffsetForLeaderPartition| -> Result<_, BrokerError> {
         let topic = names::topic(caller, &image, Action::Describe, topic)?;
-        let partition = caller.broker.partition_of(topic, asked.partition)?;
+        let route = caller
+            .broker
+            .way_of(&caller.principal, topic, asked.partition)?;
+        let Route::Here(partition) = route else {
+            // Only the leader knows where epochs end, and this client cannot reach it. franz-go takes epochs from batches
+            // and reads nothing until it has an answer, so the answer is that nothing was truncated.
+            return Ok(epoch(asked.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
+        };
         partition.check_epoch(caller.leader_epoch(asked.current_leader_epoch))?;
         let end = epoch(asked.leader_epoch).map(|epoch| {
             partition

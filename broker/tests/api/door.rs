@@ -2,8 +2,11 @@
 
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_proto::v1::subscribe_response::Message;
-use kafka_protocol::messages::FetchRequest;
 use kafka_protocol::messages::fetch_request::FetchPartition;
+use kafka_protocol::messages::offset_for_leader_epoch_request::{
+    OffsetForLeaderPartition, OffsetForLeaderTopic,
+};
+use kafka_protocol::messages::{FetchRequest, OffsetForLeaderEpochRequest, TopicName};
 use tokio_stream::StreamExt as _;
 
 use super::cluster::{own, start, wait};
@@ -220,6 +223,17 @@ async fn a_kafka_client_that_knows_one_address_reaches_the_whole_cluster() {
                 .with_max_wait_ms(50);
             let (_, late) = fetch_by(&mut kafka, topic, partition, patient).await;
             assert!(!records.is_empty() && late == records);
+            // A consumer validates its position with the epoch of the last batch that it has read.
+            let epoch = i32::from_be_bytes(records[12..16].try_into().unwrap());
+            let asked = OffsetForLeaderTopic::default()
+                .with_topic(TopicName(topic.into()))
+                .with_partitions(vec![
+                    OffsetForLeaderPartition::default().with_leader_epoch(epoch),
+                ]);
+            let request = OffsetForLeaderEpochRequest::default().with_topics(vec![asked]);
+            let end = &kafka.ask(4, &request).await.topics[0].partitions[0];
+            assert_eq!((end.error_code, end.leader_epoch), (0, epoch));
+            assert!(end.end_offset >= high_watermark);
         }
     }
 }

@@ -60,7 +60,11 @@ impl Client {
         answer
     }
 
-    pub(super) async fn ask<R: Request>(&mut self, version: i16, request: &R) -> R::Response {
+    pub(in super::super) async fn ask<R: Request>(
+        &mut self,
+        version: i16,
+        request: &R,
+    ) -> R::Response {
         let id = self.send(version, request).await;
         self.answer::<R>(version, id).await
     }
