@@ -7,7 +7,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use reqwest::{Client, StatusCode};
 use serde_json::{Value, json};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 
 use crate::shop::Shop;
@@ -35,21 +35,33 @@ pub(crate) type Accepted = Vec<(String, Vec<Order>)>;
 pub(crate) struct Customers {
     tasks: JoinSet<(String, Vec<Order>)>,
     accepted: watch::Receiver<usize>,
+    allowed: Arc<Semaphore>,
 }
 
 impl Customers {
-    /// Lets `count` customers post `orders` each.
+    /// Lets `count` customers post `orders` each, as far as [`Customers::allow`] permits.
     pub(crate) fn start(shop: &Shop, count: usize, orders: usize, seed: u64) -> Customers {
         let (told, accepted) = watch::channel(0);
         let told = Arc::new(told);
+        let allowed = Arc::new(Semaphore::new(0));
         let mut tasks = JoinSet::new();
         for number in 0..count {
             let rng = StdRng::seed_from_u64(seed.wrapping_add(number as u64));
             let (client, url) = (shop.http.clone(), format!("{}/orders", shop.api.url()));
             let customer = format!("customer-{number}");
-            tasks.spawn(order(client, url, customer, orders, rng, told.clone()));
+            let (allowed, told) = (allowed.clone(), told.clone());
+            tasks.spawn(order(client, url, customer, orders, rng, allowed, told));
         }
-        Customers { tasks, accepted }
+        Customers {
+            tasks,
+            accepted,
+            allowed,
+        }
+    }
+
+    /// Permits so many more orders. Without a limit, all orders would be posted during the first restart.
+    pub(crate) fn allow(&self, orders: usize) {
+        self.allowed.add_permits(orders);
     }
 
     /// Waits until so many orders were accepted of all customers.
@@ -58,8 +70,9 @@ impl Customers {
         reached.expect("the customers go on until then");
     }
 
-    /// Waits for the last order, and says what was accepted.
+    /// Permits the remaining orders, waits for the last one, and says what was accepted.
     pub(crate) async fn finish(self) -> Accepted {
+        self.allow(Semaphore::MAX_PERMITS / 2);
         self.tasks.join_all().await
     }
 }
@@ -70,10 +83,12 @@ async fn order(
     customer: String,
     orders: usize,
     mut rng: StdRng,
+    allowed: Arc<Semaphore>,
     accepted: Arc<watch::Sender<usize>>,
 ) -> (String, Vec<Order>) {
     let mut history = Vec::new();
     for _ in 0..orders {
+        allowed.acquire().await.expect("it stays open").forget();
         let possible = !rng.random_ratio(1, ONE_IMPOSSIBLE_OF);
         let product = if possible { "tea" } else { "moon" };
         let body = json!({"customer": customer, "product": product, "quantity": 1});

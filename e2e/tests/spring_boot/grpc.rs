@@ -9,7 +9,7 @@ use crate::customers::Order;
 use crate::shop::Shop;
 
 pub(crate) async fn orders_arrive(shop: &Shop) {
-    let address = shop.broker.endpoint();
+    let address = shop.brokers[0].endpoint();
     run("python", &["python3", "order.py", &address]);
     run("go", &["go", "run", ".", &address]);
     let argument = format!("-Dexec.args={address}");

@@ -17,7 +17,7 @@ use bytes::Bytes;
 use headwater_client::{ProducerConfig, ProducerRecord};
 use headwater_e2e::{everything, read_all, seed};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{Rng as _, SeedableRng};
 
 use customers::{Customers, Order};
 use database::{Database, Postgres};
@@ -29,46 +29,41 @@ const PARTITIONS: u32 = 3;
 const PATIENCE: Duration = Duration::from_secs(3600);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn kills_lose_and_duplicate_no_order_in_h2() {
+async fn kills_lose_and_duplicate_no_order_on_three_brokers() {
     if everything(", a JDK and Maven") {
         let folder = tempfile::tempdir().unwrap();
-        kill_under_load(Database::H2(folder.path().join("orders"))).await;
+        kill_under_load(Database::H2(folder.path().join("orders")), 3).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn kills_lose_and_duplicate_no_order_in_postgresql() {
     if everything(", a JDK, Maven and PostgreSQL") {
-        kill_under_load(Database::Postgres(Postgres::start())).await;
+        kill_under_load(Database::Postgres(Postgres::start()), 1).await;
     }
 }
 
-async fn kill_under_load(database: Database) {
+async fn kill_under_load(database: Database, brokers: usize) {
     let orders = std::env::var("ORDERS").map_or(300, |count| count.parse().expect("a number"));
-    let kills = 3 + orders / 2_000;
     let seed = seed();
     let mut rng = StdRng::seed_from_u64(seed);
-    let mut shop = Shop::open(database);
+    let mut shop = Shop::open(database, brokers);
+    let kills = shop.processes() + orders / 2_000;
 
     let start = Instant::now();
     let mut customers = Customers::start(&shop, CUSTOMERS, orders / CUSTOMERS, seed);
     let work = async {
         for kill in 0..kills {
             let between = kill * orders / (kills + 1)..(kill + 1) * orders / (kills + 1);
+            shop.wait_until_replicated().await;
+            customers.allow(between.len());
             customers.wait_for(rng.random_range(between)).await;
-            // Each of them, and then whoever it hits.
-            match if kill < 3 {
-                kill
-            } else {
-                rng.random_range(0..3)
-            } {
-                0 => shop.processor.kill_and_restart(),
-                1 => {
-                    shop.broker.kill();
-                    shop.broker.restart();
-                }
-                _ => shop.api.kill_and_restart(),
-            }
+            // Each process once, then random ones.
+            let victim = match kill < shop.processes() {
+                true => kill,
+                false => rng.random_range(0..shop.processes()),
+            };
+            shop.kill_and_restart(victim);
         }
         let accepted = customers.finish().await;
         let posted = start.elapsed();
@@ -100,14 +95,14 @@ async fn orders_arrive_from_everywhere_and_what_is_none_holds_nobody_up() {
         return;
     }
     let folder = tempfile::tempdir().unwrap();
-    let shop = Shop::open(Database::H2(folder.path().join("orders")));
+    let shop = Shop::open(Database::H2(folder.path().join("orders")), 1);
     what_is_no_order_becomes_a_dead_letter(&shop).await;
     page::shows_what_becomes_of_an_order(&shop);
     grpc::orders_arrive(&shop).await;
 }
 
 async fn what_is_no_order_becomes_a_dead_letter(shop: &Shop) {
-    let client = shop.broker.client().await;
+    let client = shop.brokers[0].client().await;
     let producer = client.producer(ProducerConfig::new()).unwrap();
     let nulls = r#"{"id":null,"customer":"eve","product":"tea","quantity":1}"#;
     let wrong = ["no JSON", nulls, "", "[]"];
@@ -144,7 +139,7 @@ async fn what_is_no_order_becomes_a_dead_letter(shop: &Shop) {
 
 /// Key, reason and value of each; those that were sent twice, because of a kill, once.
 async fn dead_letters(shop: &Shop) -> BTreeSet<(String, String, String)> {
-    let client = shop.broker.client().await;
+    let client = shop.brokers[0].client().await;
     let text = |bytes: Option<Bytes>| {
         let bytes = bytes.expect("it is not null");
         String::from_utf8(bytes.into()).expect("it is text")

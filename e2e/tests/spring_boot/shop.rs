@@ -1,10 +1,12 @@
-//! A broker and both services, all that the example needs.
+//! Brokers and both services, all that the example needs.
 
 use std::time::Duration;
 
-use headwater_e2e::{Broker, BrokerOptions, free_port};
+use headwater_client::types::Partition;
+use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
 use reqwest::Client;
 use serde_json::Value;
+use tempfile::TempDir;
 
 use crate::customers::Accepted;
 use crate::database::Database;
@@ -19,27 +21,30 @@ pub(crate) struct Shop {
     pub(crate) api: Service,
     /// Who saves them.
     pub(crate) processor: Service,
-    /// Who keeps them in between.
-    pub(crate) broker: Broker,
+    /// The cluster between the two services.
+    pub(crate) brokers: Vec<Broker>,
     /// Where they are saved.
     pub(crate) database: Database,
     /// To talk with the services.
     pub(crate) http: Client,
-    _logs: tempfile::TempDir,
+    _logs: TempDir,
+    /// Holds the cluster's secret.
+    _secret: TempDir,
 }
 
 impl Shop {
-    /// Starts everything and waits until it serves.
-    pub(crate) fn open(database: Database) -> Shop {
+    /// Starts everything, with so many brokers, and waits until it serves.
+    pub(crate) fn open(database: Database, brokers: usize) -> Shop {
         // An error says that another test was first.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let logs = tempfile::tempdir().expect("a temporary folder");
-        let kafka = format!("127.0.0.1:{}", free_port());
-        let broker = Broker::start_with(BrokerOptions {
+        let listeners = (0..brokers).map(|_| format!("127.0.0.1:{}", free_port()));
+        let listeners: Vec<String> = listeners.collect();
+        let (brokers, secret) = start_cluster(listeners.iter().map(|kafka| BrokerOptions {
             settings: vec![format!("listen.kafka={kafka}")],
             ..BrokerOptions::default()
-        });
-        let servers = ("SPRING_KAFKA_BOOTSTRAP_SERVERS", kafka);
+        }));
+        let servers = ("SPRING_KAFKA_BOOTSTRAP_SERVERS", listeners.join(","));
         let mut environment = database.environment();
         environment.push(servers.clone());
         let processor = Service::start("order-processor", environment, logs.path());
@@ -47,10 +52,44 @@ impl Shop {
         Shop {
             api: Service::start("order-api", environment, logs.path()),
             processor,
-            broker,
+            brokers,
             database,
             http: Client::new(),
             _logs: logs,
+            _secret: secret,
+        }
+    }
+
+    /// The number of processes: both services and the brokers.
+    pub(crate) fn processes(&self) -> usize {
+        2 + self.brokers.len()
+    }
+
+    /// Kills the process with this number and starts it again.
+    pub(crate) fn kill_and_restart(&mut self, number: usize) {
+        match number {
+            0 => self.processor.kill_and_restart(),
+            1 => self.api.kill_and_restart(),
+            _ => {
+                self.brokers[number - 2].kill();
+                self.brokers[number - 2].restart();
+            }
+        }
+    }
+
+    /// Waits until every broker has an in-sync replica of every partition of the orders.
+    pub(crate) async fn wait_until_replicated(&self) {
+        let admin = self.brokers[0].client().await.admin();
+        let is_replicated = |partition: &Partition| {
+            assert_eq!(partition.replicas.len(), self.brokers.len());
+            partition.in_sync_replicas.len() == self.brokers.len()
+        };
+        loop {
+            let partitions = admin.list_partitions("orders").await;
+            if partitions.is_ok_and(|partitions| partitions.iter().all(is_replicated)) {
+                return;
+            }
+            tokio::time::sleep(LOOK_INTERVAL).await;
         }
     }
 

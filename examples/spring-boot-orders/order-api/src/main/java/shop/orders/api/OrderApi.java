@@ -5,6 +5,7 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.kafka.config.TopicBuilder;
 import org.springframework.web.client.RestClient;
 
 /** Takes orders, publishes each as an event, and shows what has become of them. */
@@ -16,7 +17,7 @@ public class OrderApi {
 
   @Bean
   NewTopic orders() {
-    return new NewTopic("orders", 3, (short) 1);
+    return TopicBuilder.name("orders").partitions(3).build();
   }
 
   @Bean

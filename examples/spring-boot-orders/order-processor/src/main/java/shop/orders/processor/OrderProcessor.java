@@ -9,6 +9,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.dao.DuplicateKeyException;
+import org.springframework.kafka.config.TopicBuilder;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
 import org.springframework.kafka.listener.DefaultErrorHandler;
@@ -25,7 +26,7 @@ public class OrderProcessor {
 
   @Bean
   NewTopic deadLetters() {
-    return new NewTopic("orders-dlt", 3, (short) 1);
+    return TopicBuilder.name("orders-dlt").partitions(3).build();
   }
 
   /** Records are bytes until they reach the listener: what is no order is passed on as it came. */
