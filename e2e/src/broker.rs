@@ -84,6 +84,11 @@ impl Broker {
         self.process.pid()
     }
 
+    /// The options that it was started with.
+    pub fn options(&self) -> &BrokerOptions {
+        &self.options
+    }
+
     /// Where the data is.
     pub fn data_dir(&self) -> &Path {
         &self.data_dir

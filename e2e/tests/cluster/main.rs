@@ -7,6 +7,7 @@
 mod checker;
 mod fault;
 mod load;
+mod lost_disk;
 mod replicas;
 mod stage;
 
@@ -57,7 +58,13 @@ async fn a_rolling_restart_fails_no_record() {
         broker.restart();
         cluster.whole().await;
     }
-    kept(&cluster, &client, load.finish().await, &began).await;
+    let promises = load.finish().await;
+    let longest = promises.silences(&began).into_iter().max().unwrap();
+    kept(&cluster, &client, promises, &began).await;
+    // The bound needs an idle machine: `cargo xtask prove` runs one test at a time.
+    if std::env::var_os("HEADWATER_EXHAUSTIVE").is_some() {
+        assert!(longest < Duration::from_secs(1), "a gap of {longest:?}");
+    }
 }
 
 async fn keeps_what_it_has_acknowledged(brokers: usize) {

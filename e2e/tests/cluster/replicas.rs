@@ -1,34 +1,49 @@
 //! Whether the copies of a partition are the same, byte for byte.
 
 use std::fs;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+
+const CHUNK_BYTES: usize = 1 << 20;
 
 /// How the copies of a partition in these folders differ, if they do. Where one segment ends and the next begins is each
 /// broker's own affair.
 pub(crate) fn difference(folders: &[PathBuf]) -> Option<String> {
-    let copies: Vec<(String, Vec<u8>)> = folders.iter().map(|folder| records(folder)).collect();
-    let (first, others) = copies.split_first()?;
-    for (copy, folder) in others.iter().zip(&folders[1..]) {
-        if copy == first {
-            continue;
-        }
-        let same = copy.1.iter().zip(&first.1).take_while(|(a, b)| a == b);
-        return Some(format!(
-            "{} has {} bytes from {} on, {} has {} from {} on; the first {} are the same",
-            folders[0].display(),
-            first.1.len(),
-            first.0,
-            folder.display(),
-            copy.1.len(),
-            copy.0,
-            same.count(),
-        ));
+    let (first, others) = folders.split_first()?;
+    others.iter().find_map(|other| {
+        let how = compare(first, other)?;
+        Some(format!("{} and {} {how}", first.display(), other.display()))
+    })
+}
+
+/// Compares chunk by chunk, because a partition can be larger than memory.
+fn compare(one: &Path, other: &Path) -> Option<String> {
+    let ((start, one), (other_start, other)) = (records(one), records(other));
+    if start != other_start {
+        return Some(format!("start at {start} and {other_start}"));
     }
-    None
+    let mut copies = [one, other];
+    let mut position = 0;
+    loop {
+        let [one, other] = copies.each_mut().map(|copy| {
+            let mut chunk = Vec::with_capacity(CHUNK_BYTES);
+            let read = copy.take(CHUNK_BYTES as u64).read_to_end(&mut chunk);
+            read.expect("a segment can be read");
+            chunk
+        });
+        if one != other {
+            let same = one.iter().zip(&other).take_while(|(a, b)| a == b);
+            return Some(format!("differ at byte {}", position + same.count()));
+        }
+        if one.is_empty() {
+            return None;
+        }
+        position += one.len();
+    }
 }
 
 /// The name of the first segment, which is its first offset, and what all of them hold.
-fn records(folder: &Path) -> (String, Vec<u8>) {
+fn records(folder: &Path) -> (String, Box<dyn Read>) {
     let entries = fs::read_dir(folder).expect("the partition is there");
     let mut segments: Vec<PathBuf> = entries
         .map(|entry| entry.expect("the folder can be read").path())
@@ -37,8 +52,10 @@ fn records(folder: &Path) -> (String, Vec<u8>) {
     segments.sort();
     let first = segments.first().and_then(|path| path.file_stem());
     let first = first.map(|name| name.to_string_lossy().into_owned());
-    let read = |path| fs::read(path).expect("a segment can be read");
-    let bytes = segments.iter().flat_map(read).collect();
+    let mut bytes: Box<dyn Read> = Box::new(io::empty());
+    for path in segments {
+        bytes = Box::new(bytes.chain(fs::File::open(path).expect("a segment can be opened")));
+    }
     (first.unwrap_or_default(), bytes)
 }
 

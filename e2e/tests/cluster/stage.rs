@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use headwater_client::types::{Partition, TopicConfig};
+use headwater_client::types::{BrokerState, Partition, TopicConfig};
 use headwater_client::{Client, ClientConfig};
 use headwater_e2e::{Broker, BrokerOptions, start_cluster};
 use tempfile::TempDir;
@@ -103,6 +103,21 @@ impl Cluster {
             }
             let late = deadline < Instant::now();
             assert!(!late, "brokers {leaders:?} lead the quorum");
+            tokio::time::sleep(LOOK_INTERVAL).await;
+        }
+    }
+
+    /// Waits until the quorum has fenced a broker that is down.
+    pub(crate) async fn fenced(&self, id: i32) {
+        let admin = self.client().await.admin();
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let brokers = admin.brokers().await.unwrap_or_default();
+            let broker = brokers.iter().find(|broker| broker.broker_id == id);
+            if broker.is_some_and(|broker| broker.state() == BrokerState::Fenced) {
+                return;
+            }
+            assert!(Instant::now() < deadline, "not fenced: {broker:?}");
             tokio::time::sleep(LOOK_INTERVAL).await;
         }
     }

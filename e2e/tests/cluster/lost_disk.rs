@@ -1,0 +1,59 @@
+//! One command restores the replicas of a lost disk. The disk holds 1 GiB, or `HEADWATER_LOST_GIB`.
+
+use std::time::Instant;
+
+use headwater_e2e::{Broker, everything, headwater};
+
+use crate::stage::Cluster;
+
+const RECORD_BYTES: u64 = 16 << 10;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_command_restores_the_replicas_of_a_lost_disk() {
+    if !everything("") {
+        return;
+    }
+    let gib: u64 = std::env::var("HEADWATER_LOST_GIB").map_or(1, |text| {
+        text.parse().expect("HEADWATER_LOST_GIB is a number")
+    });
+    let mut cluster = Cluster::start(3).await;
+    let endpoint = cluster.brokers.values().next().unwrap().endpoint();
+    let run = |line: String| {
+        let output = headwater(&endpoint, &line.split(' ').collect::<Vec<_>>());
+        assert!(output.status.success(), "{line}: {output:?}");
+    };
+    let (topic, records) = (Cluster::TOPIC, (gib << 30) / RECORD_BYTES);
+    run(format!("topic edit {topic} --segment-bytes 128MiB"));
+    run(format!(
+        "perf produce --topic {topic} --record-size {RECORD_BYTES}B --count {records} --warm-up 0s"
+    ));
+    cluster.whole().await;
+
+    let (lost_id, lost) = cluster.brokers.pop_last().unwrap();
+    let mut options = lost.options().clone();
+    options.settings.retain(|it| !it.starts_with("node_name="));
+    options.settings.push("node_name=replacement".to_owned());
+    let lost_at = Instant::now();
+    // Kills the process and deletes its data.
+    drop(lost);
+    let replacement = Broker::start_with(options);
+    let admin = replacement.client().await.admin();
+    let id = admin.cluster().await.unwrap().broker_id;
+    cluster.brokers.insert(id, replacement);
+    cluster.fenced(lost_id).await;
+
+    let asked_at = Instant::now();
+    run(format!("broker replace {lost_id} --yes --wait"));
+    let partitions = cluster.whole().await;
+    eprintln!(
+        "{gib} GiB restored {:?} after the command, {:?} after the loss",
+        asked_at.elapsed(),
+        lost_at.elapsed()
+    );
+    for partition in &partitions {
+        assert!(partition.in_sync_replicas.contains(&id), "{partition:?}");
+    }
+    let stored: i64 = partitions.iter().map(|it| it.high_watermark).sum();
+    assert_eq!(stored as u64, records);
+    cluster.copies_are_equal().await;
+}
