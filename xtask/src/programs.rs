@@ -8,7 +8,7 @@ use cargo_metadata::{Metadata, MetadataCommand};
 
 /// Packages that are built together. Those behind the programs' own are the end-to-end tests, which then find all
 /// libraries built: with other packages come other features, and with those another build.
-const PACKAGES: [&str; 5] = [
+pub(crate) const PACKAGES: [&str; 5] = [
     "headwater-broker",
     "headwater-cli",
     "headwater-operator",

@@ -1,38 +1,126 @@
 //! Proofs that take too long for every change: `cargo xtask prove`, before a release.
 
-use anyhow::{Result, ensure};
-use clap::Args;
+use std::process::Command;
+use std::time::Instant;
 
-/// Runs the simulator over many seeds, and every crash image instead of a sample.
+use anyhow::{Context as _, Result, ensure};
+use clap::{Args, ValueEnum};
+
+use crate::programs::PACKAGES;
+
+/// Runs the named proofs, or all of them.
 #[derive(Args)]
 pub(crate) struct Prove {
-    /// Seeds of the simulator.
+    /// The proofs to run [default: all].
+    proofs: Vec<Proof>,
+    /// Seeds of each simulation.
     #[arg(long, default_value_t = 5000)]
     seeds: u64,
 }
 
-/// Runs all of them; the first that fails ends it.
-pub(crate) fn run(arguments: &Prove) -> Result<()> {
-    let seeds = arguments.seeds.to_string();
-    cargo(&["run", "-p", "headwater-sim", "--", "--seeds", &seeds])?;
-    cargo(&[
-        "run",
-        "-p",
-        "headwater-sim",
-        "--",
-        "--groups",
-        "--seeds",
-        &seeds,
-    ])?;
-    cargo(&["test", "-p", "headwater-log", "-p", "headwater-core"])
+#[derive(Clone, Copy, ValueEnum)]
+enum Proof {
+    /// Simulates tiered storage.
+    TierSimulation,
+    /// Simulates consumer groups.
+    GroupSimulation,
+    /// Simulates clusters of three to five brokers.
+    ClusterSimulation,
+    /// Recovers from every crash image instead of a sample.
+    CrashImages,
+    /// Puts three brokers through 50 faults and a rolling restart under load.
+    ClusterFaults,
+    /// Runs all Kafka clients against three brokers, with each value of listen.kafka_brokers.
+    KafkaClients,
+    /// Runs Kafka's tools, Connect, Streams and MirrorMaker 2.
+    KafkaEcosystem,
+    /// Compares what the Kafka clients get from Headwater and from Apache Kafka.
+    KafkaDifferences,
+    /// Runs the test suites of franz-go and librdkafka.
+    KafkaSuites,
+    /// Measures CPU and memory beside Apache Kafka, with Kafka's performance tools.
+    KafkaCost,
 }
 
-/// An optimised build of cargo's command.
-fn cargo(arguments: &[&str]) -> Result<()> {
+/// Stops at the first proof that fails.
+pub(crate) fn run(arguments: &Prove) -> Result<()> {
+    let proofs = match &arguments.proofs[..] {
+        [] => Proof::value_variants(),
+        named => named,
+    };
+    for proof in proofs {
+        let value = proof.to_possible_value().expect("no proof is hidden");
+        let (name, start) = (value.get_name(), Instant::now());
+        eprintln!("=== {name}");
+        prove(*proof, arguments.seeds).with_context(|| format!("proof {name} failed"))?;
+        eprintln!("=== {name}: passed in {} s", start.elapsed().as_secs());
+    }
+    Ok(())
+}
+
+fn prove(proof: Proof, seeds: u64) -> Result<()> {
+    match proof {
+        Proof::TierSimulation => execute(&mut simulator(seeds)),
+        Proof::GroupSimulation => execute(simulator(seeds).arg("--groups")),
+        Proof::ClusterSimulation => execute(simulator(seeds).arg("--cluster")),
+        Proof::CrashImages => {
+            execute(cargo("test").args(["-p", "headwater-log", "-p", "headwater-core"]))
+        }
+        Proof::ClusterFaults => {
+            let tests = ["three_brokers", "rolling_restart"];
+            execute(e2e("cluster", 1).args(tests).env("HEADWATER_FAULTS", "50"))
+        }
+        Proof::KafkaClients => {
+            script("clients/kafka/install")?;
+            for brokers in ["all", "one"] {
+                execute(e2e("kafka", 4).env("HEADWATER_KAFKA_BROKERS", brokers))?;
+            }
+            Ok(())
+        }
+        Proof::KafkaEcosystem => kafka_proofs(&["tools::", "connect::", "streams::", "mirror::"]),
+        Proof::KafkaDifferences => kafka_proofs(&["differences::"]),
+        Proof::KafkaSuites => kafka_proofs(&["suites::"]),
+        Proof::KafkaCost => kafka_proofs(&["cost::"]),
+    }
+}
+
+fn kafka_proofs(tests: &[&str]) -> Result<()> {
+    script("clients/kafka/install")?;
+    script("clients/kafka/install-proofs")?;
+    execute(e2e("kafka_proofs", 1).args(tests))
+}
+
+fn simulator(seeds: u64) -> Command {
+    let mut command = cargo("run");
+    command.args(["-p", "headwater-sim", "--", "--seeds", &seeds.to_string()]);
+    command
+}
+
+/// A test target of `e2e`. Further arguments filter its tests.
+fn e2e(target: &str, threads: usize) -> Command {
+    let mut command = cargo("test");
+    command
+        .args(PACKAGES.map(|package| format!("--package={package}")))
+        .args(["--test", target, "--", "--show-output"])
+        .arg(format!("--test-threads={threads}"))
+        .env("HEADWATER_E2E", "1");
+    command
+}
+
+/// A cargo command on a release build.
+fn cargo(subcommand: &str) -> Command {
     let mut command = crate::cargo();
-    let (first, rest) = arguments.split_first().expect("a command");
-    command.args([first, "--release", "--locked"]).args(rest);
-    command.env("HEADWATER_EXHAUSTIVE", "1");
-    ensure!(command.status()?.success(), "{command:?} has failed");
+    command
+        .args([subcommand, "--release", "--locked"])
+        .env("HEADWATER_EXHAUSTIVE", "1");
+    command
+}
+
+fn script(path: &str) -> Result<()> {
+    execute(&mut Command::new(crate::repository().join(path)))
+}
+
+fn execute(command: &mut Command) -> Result<()> {
+    ensure!(command.status()?.success(), "{command:?} failed");
     Ok(())
 }

@@ -1,6 +1,7 @@
 // The steps of ../README.md by KafkaJS.
 
 import { randomUUID } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
 
 import zstd from '@mongodb-js/zstd'
 import kafkajs from 'kafkajs'
@@ -51,8 +52,11 @@ async function produce(codec) {
   for await (const chunk of process.stdin.setEncoding('utf8')) {
     const lines = (unfinished + chunk).split('\n')
     unfinished = lines.pop() ?? ''
-    if (lines.length > 0) {
-      await send(producer, codec, lines.map((line) => JSON.parse(line)))
+    const messages = lines.map((line) => JSON.parse(line))
+    // One partition per call. On a retry KafkaJS skips the brokers that have answered, and with them the records of a
+    // partition whose leadership has moved there.
+    for (const partition of new Set(messages.map((message) => message.partition))) {
+      await send(producer, codec, messages.filter((message) => message.partition === partition))
     }
   }
   await producer.disconnect()
@@ -64,6 +68,7 @@ async function produce(codec) {
  * @param {kafkajs.Producer} producer
  * @param {string} codec
  * @param {(kafkajs.Message & { key: string, partition: number })[]} messages
+ * @returns {Promise<void>}
  */
 async function send(producer, codec, messages) {
   try {
@@ -74,6 +79,11 @@ async function send(producer, codec, messages) {
         .forEach(({ key }, place) => show({ key, partition, offset: Number(baseOffset) + place }))
     }
   } catch (error) {
+    // KafkaJS does not retry every refused connection.
+    if (String(error).includes('ECONNREFUSED')) {
+      await setTimeout(100)
+      return send(producer, codec, messages)
+    }
     messages.forEach(({ key }) => show({ key, error: String(error) }))
   }
 }
@@ -108,7 +118,8 @@ async function readInGroup(count, groupId) {
   await new Promise((finish, fail) => {
     /** @param {kafkajs.EachMessagePayload} payload */
     const eachMessage = async ({ partition, message }) => {
-      if (left === 0) {
+      // Nothing is committed before the end, so a member that rejoins gets records again.
+      if (left === 0 || Number(message.offset) < Number(following.get(partition)?.offset ?? 0)) {
         return
       }
       left -= 1
@@ -138,6 +149,19 @@ function showMessage(partition, { offset, timestamp, key, value, headers = {} })
     value: value && String(value),
     headers: Object.fromEntries(texts),
   })
+}
+
+async function transact() {
+  const producer = kafka.producer({ transactionalId: topic })
+  try {
+    await producer.connect()
+    const transaction = await producer.transaction()
+    await transaction.send({ topic, messages: [{ value: 'x' }] })
+    await transaction.commit()
+  } catch (error) {
+    show({ error: String(error) })
+  }
+  await producer.disconnect()
 }
 
 async function administer() {
@@ -180,6 +204,9 @@ switch (step) {
     break
   case 'admin':
     await administer()
+    break
+  case 'transact':
+    await transact()
     break
   default:
     throw new Error(`no such step: ${step}`)

@@ -52,6 +52,7 @@ def run(
     read: Callable[[str, str, int, int], None],
     group: Callable[[str, str, int, str], None],
     admin: Callable[[str, str], None],
+    transact: Callable[[str, str], None],
 ) -> None:
     """Does the step that the program was started for: BOOTSTRAP STEP TOPIC ..."""
     bootstrap, step, topic, *more = sys.argv[1:]
@@ -64,5 +65,10 @@ def run(
             group(bootstrap, topic, int(count), name)
         case "admin", []:
             admin(bootstrap, topic)
+        case "transact", []:
+            try:
+                transact(bootstrap, topic)
+            except Exception as error:
+                show(error=repr(error))
         case _:
             sys.exit(f"no such step: {step}")

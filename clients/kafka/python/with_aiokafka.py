@@ -110,9 +110,16 @@ async def show_topic(admin: AIOKafkaAdminClient, topic: str) -> None:
     )
 
 
+async def transact(bootstrap: str, topic: str) -> None:
+    producer = AIOKafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic)
+    async with producer, producer.transaction():
+        await producer.send_and_wait(topic, b"x")
+
+
 run(
     produce=lambda *words: asyncio.run(produce(*words)),
     read=lambda *words: asyncio.run(read(*words)),
     group=lambda *words: asyncio.run(read_in_group(*words)),
     admin=lambda *words: asyncio.run(administer(*words)),
+    transact=lambda *words: asyncio.run(transact(*words)),
 )

@@ -104,4 +104,13 @@ def show_topic(admin: KafkaAdminClient, topic: str) -> None:
     )
 
 
-run(produce=produce, read=read, group=read_in_group, admin=administer)
+def transact(bootstrap: str, topic: str) -> None:
+    producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic)
+    producer.init_transactions()
+    producer.begin_transaction()
+    producer.send(topic, b"x")
+    producer.commit_transaction()
+    producer.close()
+
+
+run(produce=produce, read=read, group=read_in_group, admin=administer, transact=transact)

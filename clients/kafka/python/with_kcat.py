@@ -107,4 +107,11 @@ def administer(bootstrap: str, topic: str) -> None:
     sys.exit(f"kcat cannot look after {topic} at {bootstrap}")
 
 
-run(produce=produce, read=read, group=read_in_group, admin=administer)
+def transact(bootstrap: str, topic: str) -> None:
+    command = ["kcat", "-P", "-b", bootstrap, "-t", topic, "-X", f"transactional.id={topic}"]
+    kcat = subprocess.run(command, input="x\n", capture_output=True, encoding="utf-8")
+    if kcat.returncode:
+        raise RuntimeError(kcat.stderr)
+
+
+run(produce=produce, read=read, group=read_in_group, admin=administer, transact=transact)

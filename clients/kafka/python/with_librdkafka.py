@@ -140,4 +140,12 @@ def show_topic(admin: AdminClient, topic: str) -> None:
     )
 
 
-run(produce=produce, read=read, group=read_in_group, admin=administer)
+def transact(bootstrap: str, topic: str) -> None:
+    producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": topic})
+    producer.init_transactions()
+    producer.begin_transaction()
+    producer.produce(topic, b"x")
+    producer.commit_transaction()
+
+
+run(produce=produce, read=read, group=read_in_group, admin=administer, transact=transact)

@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use crate::stage::PARTITIONS;
 
 /// How long a client may say nothing.
-const PATIENCE: Duration = Duration::from_secs(90);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 
 /// A client, and what it can do.
 pub(crate) struct KafkaClient {

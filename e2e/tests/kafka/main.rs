@@ -4,6 +4,7 @@ mod client;
 mod cut;
 mod scenarios;
 mod stage;
+mod tour;
 
 use client::KafkaClient;
 
@@ -23,6 +24,7 @@ macro_rules! matrix {
                 a_member_that_leaves_is_stood_in_for
                 a_killed_broker_loses_nothing
                 a_lost_answer_makes_no_second_copy
+                a_transaction_is_refused
                 $($more)*
             );
         }

@@ -1,7 +1,7 @@
 //! What every client must be able to do. Each scenario has a broker of its own.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use headwater_client::types::TopicConfig;
 use headwater_client::{Client, Position, ProducerConfig, ProducerRecord};
@@ -9,9 +9,9 @@ use headwater_e2e::free_port;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
-use crate::client::{Answer, KafkaClient, Read};
+use crate::client::{Answer, KafkaClient, PATIENCE, Read};
 use crate::cut::Cut;
-use crate::stage::{PARTITIONS, Stage, TOPIC, sorted};
+use crate::stage::{self, PARTITIONS, Stage, TOPIC, sorted};
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
@@ -126,7 +126,9 @@ pub(crate) async fn a_member_that_leaves_is_stood_in_for(client: &KafkaClient) {
         .iter()
         .map(|it| (it.partition as u32, it.high_watermark as u64));
     let mut ends: BTreeMap<_, _> = ends.collect();
+    let deadline = Instant::now() + PATIENCE;
     while !ends.is_empty() {
+        assert!(Instant::now() < deadline, "it does not reach {ends:?}");
         let read: Read = stays.next().await.expect("it goes on");
         ends.retain(|partition, end| *partition != read.partition || read.offset < *end);
     }
@@ -134,13 +136,22 @@ pub(crate) async fn a_member_that_leaves_is_stood_in_for(client: &KafkaClient) {
 
 pub(crate) async fn topics_are_looked_after(client: &KafkaClient) {
     let stage = Stage::new().await;
-    let shown: Vec<Value> = client.run(&stage.bootstrap, &["admin", "invoices"]).await;
     let week_ms = "604800000";
     let expected = [
         json!({"partitions": 2, "max.message.bytes": "2000000", "retention.ms": week_ms}),
         json!({"partitions": 4, "max.message.bytes": "2000000", "retention.ms": "3600000"}),
         json!({"exists": false}),
     ];
+    // A client that knows several brokers may ask one that has not applied its change yet.
+    let attempts = if stage::shows_all_brokers() { 3 } else { 1 };
+    let mut shown: Vec<Value> = Vec::new();
+    for attempt in 0..attempts {
+        let topic = format!("invoices-{attempt}");
+        shown = client.run(&stage.bootstrap, &["admin", &topic]).await;
+        if shown == expected {
+            break;
+        }
+    }
     assert_eq!(shown, expected);
 }
 
@@ -148,7 +159,13 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
     let mut stage = Stage::new().await;
     let (first, records) = (client.records(0..100), client.records(100..3_000));
     let mut sent = stage.produce(client, "none", &first).await;
-    let reader = client.start(&stage.bootstrap, &["read", TOPIC, "3000", "0"]);
+    let mut reader = client.start(&stage.bootstrap, &["read", TOPIC, "3000", "0"]);
+    // Some clients do not retry the lookup of their first offsets, so the kill waits for the first record. Not with
+    // KafkaJS: its running consumer can stall after a kill, as docs/clients.md says.
+    let mut read: Vec<Read> = Vec::new();
+    if client.name != "kafkajs" {
+        read.push(reader.next().await.expect("it reads"));
+    }
 
     let consumer = stage.client.consumer().topic(TOPIC, Position::Latest);
     let mut arrivals = consumer.build().await.unwrap();
@@ -171,7 +188,8 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
             "{partition} is out of order"
         );
     }
-    assert_eq!(sorted(reader.finish().await), sorted(sent));
+    read.extend(reader.finish().await);
+    assert_eq!(sorted(read), sorted(sent));
 }
 
 pub(crate) async fn a_lost_answer_makes_no_second_copy(client: &KafkaClient) {
@@ -190,4 +208,20 @@ pub(crate) async fn a_lost_answer_makes_no_second_copy(client: &KafkaClient) {
     let sent = stage.produce(client, "none", &records).await;
     assert!(cut.is_done());
     assert_eq!(stage.read_all().await.len(), sent.len());
+}
+
+/// A client that retries instead reports a timeout, or nothing at all.
+pub(crate) async fn a_transaction_is_refused(client: &KafkaClient) {
+    let stage = Stage::new().await;
+    let shown: Vec<Value> = client.run(&stage.bootstrap, &["transact", TOPIC]).await;
+    let error = shown.first().expect("it fails")["error"].to_string();
+    let expected = match client.name {
+        // It replaces the broker's error with its own.
+        "kafkajs" => "failed to find group coordinator",
+        _ => "authoriz",
+    };
+    assert!(error.to_lowercase().contains(expected), "{error}");
+    let log = stage.logs();
+    assert!(log.contains("transactions are not supported"), "{log}");
+    assert_eq!(stage.read_all().await, []);
 }

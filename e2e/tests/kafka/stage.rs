@@ -16,10 +16,15 @@ pub(crate) const PARTITIONS: u32 = 2;
 /// one of them alone.
 const BROKERS: &str = "HEADWATER_KAFKA_BROKERS";
 
+/// Whether clients are told of three brokers.
+pub(crate) fn shows_all_brokers() -> bool {
+    std::env::var(BROKERS).is_ok_and(|known| known == "all")
+}
+
 pub(crate) struct Stage {
     pub(crate) broker: Broker,
     /// Those of its cluster beside it, and the folder with their secret.
-    _others: Option<(Vec<Broker>, TempDir)>,
+    others: Option<(Vec<Broker>, TempDir)>,
     /// Where Kafka's clients find it.
     pub(crate) bootstrap: String,
     pub(crate) client: Client,
@@ -66,10 +71,16 @@ impl Stage {
         created.await.unwrap();
         Stage {
             broker,
-            _others: others,
+            others,
             bootstrap: format!("127.0.0.1:{port}"),
             client,
         }
+    }
+
+    /// The logs of all brokers.
+    pub(crate) fn logs(&self) -> String {
+        let others = self.others.iter().flat_map(|(brokers, _)| brokers);
+        others.chain([&self.broker]).map(Broker::log).collect()
     }
 
     /// Lets a client produce records, and returns them as they have to be read from now on.

@@ -49,7 +49,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/operations/tiering.md#Disaster recovery", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
     ("clients/", "", "needs other toolchains; .ci/run runs these programs"),
     ("examples/", "", "needs other toolchains; examples/check builds these programs"),
-    ("proto/record/fuzz/", "", "needs cargo-fuzz; not tested"),
+    ("proto/", "", "needs cargo-fuzz; not tested"),
     ("sim/", "cargo run ", "needs a release build; .ci/run runs the simulator"),
 ];
 

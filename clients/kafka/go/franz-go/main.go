@@ -60,6 +60,18 @@ func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 	steps.Check(kafka.Flush(ctx))
 }
 
+func (c client) Transact(topic string) error {
+	kafka, ctx := c.connect(kgo.TransactionalID(topic)), context.Background()
+	defer kafka.Close()
+	if err := kafka.BeginTransaction(); err != nil {
+		return err
+	}
+	if err := kafka.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte("x")}).FirstErr(); err != nil {
+		return err
+	}
+	return kafka.EndTransaction(ctx, kgo.TryCommit)
+}
+
 func (c client) Read(topic string, count int, since time.Time) {
 	start := kgo.NewOffset().AfterMilli(since.UnixMilli())
 	kafka := c.connect(kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(start))

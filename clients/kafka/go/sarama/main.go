@@ -81,6 +81,27 @@ func message(topic string, given steps.Record) *sarama.ProducerMessage {
 	return message
 }
 
+func (c client) Transact(topic string) error {
+	config := c.config
+	config.Producer.Transaction.ID = topic
+	config.Producer.Return.Successes = true
+	config.Producer.Idempotent = true
+	config.Producer.RequiredAcks = sarama.WaitForAll
+	config.Net.MaxOpenRequests = 1
+	producer, err := sarama.NewSyncProducer(c.bootstrap, config)
+	if err != nil {
+		return err
+	}
+	defer producer.Close()
+	if err := producer.BeginTxn(); err != nil {
+		return err
+	}
+	if _, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder("x")}); err != nil {
+		return err
+	}
+	return producer.CommitTxn()
+}
+
 func (c client) Read(topic string, count int, since time.Time) {
 	kafka := steps.Must(sarama.NewClient(c.bootstrap, c.config))
 	consumer := steps.Must(sarama.NewConsumerFromClient(kafka))

@@ -61,6 +61,7 @@ type Client interface {
 	Read(topic string, count int, since time.Time)
 	Group(topic string, count int, group string)
 	Admin(topic string)
+	Transact(topic string) error
 }
 
 // Run does the step that the program was started for: BOOTSTRAP STEP TOPIC ...
@@ -77,6 +78,10 @@ func Run(connect func(bootstrap string) Client) {
 		client.Group(topic, Must(strconv.Atoi(more[0])), more[1])
 	case "admin":
 		client.Admin(topic)
+	case "transact":
+		if err := client.Transact(topic); err != nil {
+			Print(map[string]string{"error": err.Error()})
+		}
 	default:
 		log.Fatalf("no such step: %s", step)
 	}

@@ -27,6 +27,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -59,6 +60,7 @@ public final class KafkaClient {
             case "read" -> client.read(topic, Integer.parseInt(arguments[3]), Long.parseLong(arguments[4]));
             case "group" -> client.group(topic, Integer.parseInt(arguments[3]), arguments[4]);
             case "admin" -> client.admin(topic);
+            case "transact" -> client.transact(topic);
             default -> throw new IllegalArgumentException("no such step: " + arguments[1]);
         }
     }
@@ -85,6 +87,19 @@ public final class KafkaClient {
                             }
                         });
             }
+        }
+    }
+
+    private void transact(String topic) {
+        var all = new HashMap<>(settings);
+        all.put("transactional.id", topic);
+        try (var producer = new KafkaProducer<>(all, new StringSerializer(), new StringSerializer())) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>(topic, "x"));
+            producer.commitTransaction();
+        } catch (KafkaException error) {
+            print(Map.of("error", error + ", caused by " + error.getCause()));
         }
     }
 

@@ -1,0 +1,94 @@
+//! CPU per record and memory of both servers under Kafka's own performance tools, one server after the other.
+
+use std::fs;
+
+use crate::job::{Job, tool};
+use crate::servers::{Apache, Headwater};
+
+/// The options of Kafka's start script.
+const SERVER_JVM: &str = "-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
+    -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15";
+/// Records of 1 KiB per second.
+const RATE: u64 = 5_000;
+const WARM_UP: u64 = 60 * RATE;
+const MEASURED: u64 = 30 * RATE;
+/// The producer reports every five seconds, and must still run at the report that ends the measurement.
+const RECORDS: u64 = WARM_UP + MEASURED + 10 * RATE;
+/// Times that the topic is read before the measured read.
+const WARM_UP_READS: usize = 2;
+
+#[test]
+fn headwater_needs_less_cpu_and_memory_than_kafka() {
+    if !crate::is_enabled() {
+        return;
+    }
+    for (durability, flush) in [("replicated", ""), ("fsync", "--config flush.messages=1")] {
+        let headwater = Headwater::start(&[&format!("topics.durability={durability}")]);
+        let ours = measure(&headwater.bootstrap, headwater.broker.pid(), "");
+        drop(headwater);
+        let apache = Apache::start(SERVER_JVM);
+        let theirs = measure(&apache.bootstrap, apache.server.process.pid(), flush);
+        eprintln!("{durability}:\n  Headwater {ours:.2?}\n  Kafka     {theirs:.2?}");
+        assert!(ours.produce_us < theirs.produce_us);
+        assert!(ours.consume_us < theirs.consume_us);
+        assert!(ours.resident_mib < theirs.resident_mib);
+    }
+}
+
+#[derive(Debug)]
+struct Cost {
+    produce_us: f64,
+    consume_us: f64,
+    resident_mib: u64,
+}
+
+fn measure(bootstrap: &str, pid: u32, topic_options: &str) -> Cost {
+    let create = format!("TopicCommand --create --topic load --partitions 6 {topic_options}");
+    tool(bootstrap, &create).finish();
+
+    let produce = format!(
+        "ProducerPerformance --topic load --num-records {RECORDS} --record-size 1024 --throughput {RATE}"
+    );
+    let mut producer = tool(bootstrap, &produce);
+    let [before, after] = [WARM_UP, WARM_UP + MEASURED].map(|records| {
+        producer.until("the records are sent", |job| sent(job) >= records);
+        (cpu_us(pid), sent(&producer))
+    });
+    eprintln!("{}", producer.finish().lines().last().unwrap());
+
+    let consume = || {
+        let line =
+            format!("ConsumerPerformance --topic load --num-records {RECORDS} --timeout 60000");
+        let start = cpu_us(pid);
+        let report = tool(bootstrap, &line).finish();
+        assert!(report.contains(&format!(", {RECORDS}, ")), "{report}");
+        (cpu_us(pid) - start) / RECORDS as f64
+    };
+    for _ in 0..WARM_UP_READS {
+        consume();
+    }
+    Cost {
+        produce_us: (after.0 - before.0) / (after.1 - before.1) as f64,
+        consume_us: consume(),
+        resident_mib: peak_resident_mib(pid),
+    }
+}
+
+/// The sum of the producer's reports so far.
+fn sent(producer: &Job) -> u64 {
+    let count = |line: &str| line.split_once(" records sent")?.0.parse::<u64>().ok();
+    producer.read("stdout").lines().filter_map(count).sum()
+}
+
+/// User and system time of a process: fields 14 and 15 of proc_pid_stat(5), in ticks of 10 ms.
+fn cpu_us(pid: u32) -> f64 {
+    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
+    let ticks = stat.split(' ').skip(13).take(2);
+    ticks.map(|it| it.parse::<f64>().unwrap() * 10_000.0).sum()
+}
+
+fn peak_resident_mib(pid: u32) -> u64 {
+    let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
+    let mut words = status.split_whitespace().skip_while(|it| *it != "VmHWM:");
+    words.nth(1).unwrap().parse::<u64>().unwrap() / 1024
+}

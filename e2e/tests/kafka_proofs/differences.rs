@@ -1,0 +1,111 @@
+//! The programs of `clients/kafka` run the same steps against Headwater and Apache Kafka, and their output is compared.
+
+use std::process::Command;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use headwater_e2e::repository;
+use serde_json::{Value, json};
+
+use crate::job::{Job, QUICK_JVM, kcat};
+use crate::servers::{Apache, Headwater};
+
+const CLIENTS: [&str; 8] = [
+    "java",
+    "librdkafka",
+    "kcat",
+    "franz-go",
+    "sarama",
+    "kafkajs",
+    "aiokafka",
+    "kafka-python",
+];
+
+/// The steps whose output differs. `docs/clients.md` has the same list.
+fn differs(client: &str, step: &str) -> bool {
+    // These two clients show the broker's own error message.
+    step == "transaction" || step == "too large" && ["java", "kafka-python"].contains(&client)
+}
+
+#[test]
+fn only_the_documented_answers_differ() {
+    if !crate::is_enabled() {
+        return;
+    }
+    let apache = Apache::start(QUICK_JVM);
+    let headwater =
+        Headwater::start(&["topics.auto_create=true", "groups.first_rebalance_delay=0s"]);
+    let servers = [&headwater.bootstrap, &apache.bootstrap];
+    let mut unexpected = Vec::new();
+    for client in CLIENTS {
+        // Creates the client's topic, with a first record.
+        for bootstrap in servers {
+            kcat(bootstrap, &format!("-P -t {client} -K:"), "first:record\n");
+        }
+        for (step, words, input) in steps(client) {
+            let [ours, theirs] = servers.map(|bootstrap| output(client, bootstrap, &words, &input));
+            if ours != theirs {
+                eprintln!("{client}, {step}:\n  Headwater: {ours}\n  Kafka:     {theirs}");
+            }
+            // Kafka answers a change of a topic before its metadata shows it, so this step differs in some runs.
+            if step != "admin" && (ours != theirs) != differs(client, step) {
+                unexpected.push((client, step));
+            }
+        }
+    }
+    assert_eq!(unexpected, []);
+}
+
+/// The name, arguments and input of each step. The topic has the name of the client.
+fn steps(client: &str) -> Vec<(&'static str, String, String)> {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
+    let start_ms = now.as_secs() * 1000 + 1000;
+    let record = |number: u64, value: Option<String>| {
+        let record = json!({
+            "partition": 0,
+            "timestamp": start_ms + number,
+            "key": format!("key-{number}"),
+            "value": value,
+            "headers": {"city": "Zürich"},
+        });
+        format!("{record}\n")
+    };
+    let mut steps = Vec::new();
+    for (codec, number) in ["none", "gzip", "snappy", "lz4", "zstd"]
+        .into_iter()
+        .zip(0..)
+    {
+        let records = record(2 * number, Some("tea ".repeat(50))) + &record(2 * number + 1, None);
+        steps.push((codec, format!("produce {client} {codec}"), records));
+    }
+    let large = record(10, Some("x".repeat(3 << 19)));
+    steps.push(("too large", format!("produce {client} none"), large));
+    let mut step = |name, words| steps.push((name, words, String::new()));
+    step("read", format!("read {client} 11 0"));
+    step("group", format!("group {client} 4 {client}"));
+    step("resume", format!("group {client} 7 {client}"));
+    // kcat cannot set timestamps, and has no admin calls.
+    if client != "kcat" {
+        step("seek", format!("read {client} 5 {}", start_ms + 5));
+        step("admin", format!("admin {client}-admin"));
+    }
+    step("transaction", format!("transact {client}"));
+    steps
+}
+
+/// The lines that a step prints, without the timestamps that kcat took from its clock.
+fn output(client: &str, bootstrap: &str, words: &str, input: &str) -> Value {
+    let mut command = Command::new(repository().join("clients/kafka/run"));
+    command.args([client, bootstrap]).args(words.split(' '));
+    let mut job = Job::start(&mut command, input);
+    if !job.wait() {
+        return json!({"failed against": bootstrap, "stderr": job.read("stderr")});
+    }
+    let parse = |line: &str| {
+        let mut line: Value = serde_json::from_str(line).unwrap();
+        if client == "kcat" || line["key"] == "first" {
+            line["timestamp"].take();
+        }
+        line
+    };
+    job.read("stdout").lines().map(parse).collect()
+}

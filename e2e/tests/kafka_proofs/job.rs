@@ -1,0 +1,137 @@
+//! Third-party programs as child processes, with their output in files.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use headwater_e2e::Process;
+use tempfile::TempDir;
+
+/// How long a program may take for one step.
+const PATIENCE: Duration = Duration::from_secs(240);
+/// Between two checks of a condition, which may start a process each.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// Lines of each output that a failed test shows.
+const LINES_SHOWN: usize = 40;
+
+/// The folder that the scripts in `clients/kafka` install into.
+pub(crate) fn installed() -> PathBuf {
+    let variable = |name| std::env::var_os(name).map(PathBuf::from);
+    variable("HEADWATER_KAFKA_CLIENTS").unwrap_or_else(|| {
+        let cache = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
+        cache.expect("HOME is set").join("headwater-kafka-clients")
+    })
+}
+
+/// JVM options for a fast start.
+pub(crate) const QUICK_JVM: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
+
+/// A JVM with Apache Kafka's jars. `line` is the main class and its arguments, separated by spaces.
+pub(crate) fn java(options: &str, line: &str) -> Command {
+    let mut command = Command::new("java");
+    command
+        .env("CLASSPATH", installed().join("apache/*"))
+        .arg("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
+        .args(options.split_whitespace())
+        .args(line.split_whitespace());
+    command
+}
+
+/// Writes a properties file into a folder and returns its path.
+pub(crate) fn properties(folder: &Path, text: &str) -> PathBuf {
+    let path = folder.join("program.properties");
+    fs::write(&path, text).unwrap();
+    path
+}
+
+/// A running program. Killed when dropped.
+pub(crate) struct Job {
+    name: String,
+    pub(crate) process: Process,
+    files: TempDir,
+}
+
+impl Job {
+    /// Starts a program with this standard input.
+    pub(crate) fn start(command: &mut Command, input: &str) -> Job {
+        let files = tempfile::tempdir().unwrap();
+        let path = |name| files.path().join(name);
+        fs::write(path("stdin"), input).unwrap();
+        command
+            .stdin(File::open(path("stdin")).unwrap())
+            .stdout(File::create(path("stdout")).unwrap())
+            .stderr(File::create(path("stderr")).unwrap());
+        let name = format!("{command:?}");
+        let process = Process::start(command).expect(&name);
+        Job {
+            name,
+            process,
+            files,
+        }
+    }
+
+    /// Waits until a condition holds. The program must not end before.
+    #[track_caller]
+    pub(crate) fn until(&mut self, what: &str, mut holds: impl FnMut(&Job) -> bool) {
+        let start = std::time::Instant::now();
+        while !holds(self) {
+            assert!(start.elapsed() < PATIENCE, "timed out: {what}");
+            std::thread::sleep(CHECK_INTERVAL);
+            let ended = self.process.wait(Duration::ZERO);
+            assert_eq!(ended, None, "the program ended before: {what}");
+        }
+    }
+
+    /// Waits for the end of the program, and returns whether it succeeded.
+    pub(crate) fn wait(&mut self) -> bool {
+        self.process.wait(PATIENCE).expect("it ends").success()
+    }
+
+    /// Waits for the program to succeed, and returns its standard output.
+    pub(crate) fn finish(mut self) -> String {
+        assert!(self.wait(), "the program failed");
+        self.read("stdout")
+    }
+
+    /// What it has written so far to `stdout` or `stderr`.
+    pub(crate) fn read(&self, stream: &str) -> String {
+        String::from_utf8_lossy(&fs::read(self.files.path().join(stream)).unwrap()).into_owned()
+    }
+
+    /// Prints the end of its output.
+    pub(crate) fn show(&self) {
+        for stream in ["stdout", "stderr"] {
+            let text = self.read(stream);
+            let lines: Vec<&str> = text.lines().collect();
+            let last = &lines[lines.len().saturating_sub(LINES_SHOWN)..];
+            eprintln!("{stream} of {}:\n{}", self.name, last.join("\n"));
+        }
+    }
+}
+
+impl Drop for Job {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            self.show();
+        }
+    }
+}
+
+/// Runs one of Kafka's tools. `line` is its class in `org.apache.kafka.tools`, and its arguments.
+pub(crate) fn tool(bootstrap: &str, line: &str) -> Job {
+    let line = format!("org.apache.kafka.tools.{line} --bootstrap-server {bootstrap}");
+    Job::start(&mut java(QUICK_JVM, &line), "")
+}
+
+/// Runs kcat and returns its output. Arguments are separated by spaces.
+pub(crate) fn kcat(bootstrap: &str, arguments: &str, input: &str) -> String {
+    let mut command = Command::new("kcat");
+    command.args(["-b", bootstrap]).args(arguments.split(' '));
+    Job::start(&mut command, input).finish()
+}
+
+/// One line for each number.
+pub(crate) fn lines(numbers: std::ops::Range<u32>) -> String {
+    numbers.map(|number| format!("{number}\n")).collect()
+}

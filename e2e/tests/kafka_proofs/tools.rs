@@ -1,0 +1,60 @@
+//! Kafka's command-line tools do their everyday jobs, with the same output as against Apache Kafka.
+
+use crate::job::{Job, QUICK_JVM, java};
+use crate::servers::{Apache, Headwater};
+
+const TOPICS: &str = "org.apache.kafka.tools.TopicCommand";
+const CONFIGS: &str = "kafka.admin.ConfigCommand";
+const PRODUCER: &str = "org.apache.kafka.tools.ConsoleProducer";
+const CONSUMER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
+const GROUPS: &str = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
+const OFFSETS: &str = "org.apache.kafka.tools.GetOffsetShell";
+
+/// Standard input of every tool. Only the producer reads it.
+const RECORDS: &str = "tea\nmilk\nhoney\n";
+
+/// Each tool, its arguments, and a part of its output with white space collapsed.
+#[rustfmt::skip]
+const STEPS: [(&str, &str, &str); 13] = [
+    (TOPICS, "--create --topic orders --partitions 1", "Created topic orders."),
+    (PRODUCER, "--topic orders", ""),
+    (CONSUMER, "--topic orders --group billing --from-beginning --max-messages 2", "tea milk"),
+    // The committed offset, the end of the log, the lag.
+    (GROUPS, "--describe --group billing", "billing orders 0 2 3 1"),
+    (GROUPS, "--reset-offsets --group billing --topic orders --to-offset 1 --execute", "billing orders 0 1"),
+    (CONSUMER, "--topic orders --group billing --max-messages 2", "milk honey"),
+    (GROUPS, "--delete --group billing", "was successful"),
+    (CONFIGS, "--alter --topic orders --add-config retention.ms=3600000", "Completed updating"),
+    (CONFIGS, "--describe --topic orders", "retention.ms=3600000"),
+    (TOPICS, "--alter --topic orders --partitions 2", ""),
+    (TOPICS, "--describe --topic orders", "PartitionCount: 2 ReplicationFactor: 1"),
+    (OFFSETS, "--topic orders", "orders:0:3 orders:1:0"),
+    (TOPICS, "--delete --topic orders", ""),
+];
+
+#[test]
+fn against_headwater() {
+    if crate::is_enabled() {
+        check(&Headwater::start(&[]).bootstrap);
+    }
+}
+
+#[test]
+fn against_apache_kafka() {
+    if crate::is_enabled() {
+        check(&Apache::start(QUICK_JVM).bootstrap);
+    }
+}
+
+fn check(bootstrap: &str) {
+    let run = |class: &str, arguments: &str| {
+        let line = format!("{class} --bootstrap-server {bootstrap} {arguments}");
+        let output = Job::start(&mut java(QUICK_JVM, &line), RECORDS).finish();
+        output.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    for (class, arguments, expected) in STEPS {
+        let output = run(class, arguments);
+        assert!(output.contains(expected), "{class} {arguments}: {output}");
+    }
+    assert_eq!(run(TOPICS, "--list --exclude-internal"), "");
+}
