@@ -40,6 +40,10 @@ enum Proof {
     KafkaSuites,
     /// Measures CPU and memory beside Apache Kafka, with Kafka's performance tools.
     KafkaCost,
+    /// Stops the operator after each of its calls to a scripted API server.
+    OperatorCrashes,
+    /// Runs growth, upgrades, an API outage and 1,000 Topics on the Kubernetes of KUBECONFIG. Needs `cargo xtask image`.
+    Kubernetes,
 }
 
 /// Stops at the first proof that fails.
@@ -77,6 +81,10 @@ fn prove(proof: Proof, seeds: u64) -> Result<()> {
             }
             Ok(())
         }
+        Proof::OperatorCrashes => {
+            execute(cargo("test").args(["-p", "headwater-operator", "--lib", "crashes::"]))
+        }
+        Proof::Kubernetes => execute(e2e("kubernetes", 1).arg("long::")),
         Proof::KafkaEcosystem => kafka_proofs(&["tools::", "connect::", "streams::", "mirror::"]),
         Proof::KafkaDifferences => kafka_proofs(&["differences::"]),
         Proof::KafkaSuites => kafka_proofs(&["suites::"]),
