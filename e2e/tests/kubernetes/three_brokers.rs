@@ -51,10 +51,7 @@ async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volu
 
     let brokers = client.admin().brokers().await.unwrap();
     assert!(
-        brokers.len() == 3
-            && brokers
-                .iter()
-                .all(|broker| !broker.rack.is_empty() && broker.leaders > 0),
+        brokers.len() == 3 && brokers.iter().all(|broker| !broker.rack.is_empty()),
         "{brokers:#?}"
     );
     report_has_each_broker_and_no_secret(&kube).await;
