@@ -1,7 +1,6 @@
 // The steps of ../README.md by KafkaJS.
 
 import { randomUUID } from 'node:crypto'
-import { setTimeout } from 'node:timers/promises'
 
 import zstd from '@mongodb-js/zstd'
 import kafkajs from 'kafkajs'
@@ -68,7 +67,6 @@ async function produce(codec) {
  * @param {kafkajs.Producer} producer
  * @param {string} codec
  * @param {(kafkajs.Message & { key: string, partition: number })[]} messages
- * @returns {Promise<void>}
  */
 async function send(producer, codec, messages) {
   try {
@@ -79,11 +77,6 @@ async function send(producer, codec, messages) {
         .forEach(({ key }, place) => show({ key, partition, offset: Number(baseOffset) + place }))
     }
   } catch (error) {
-    // KafkaJS does not retry every refused connection.
-    if (String(error).includes('ECONNREFUSED')) {
-      await setTimeout(100)
-      return send(producer, codec, messages)
-    }
     messages.forEach(({ key }) => show({ key, error: String(error) }))
   }
 }

@@ -170,13 +170,15 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
     let consumer = stage.client.consumer().topic(TOPIC, Position::Latest);
     let mut arrivals = consumer.build().await.unwrap();
     let mut step = client.start(&stage.bootstrap, &["produce", TOPIC, "none"]);
-    // As few are left as stay in the pipe if the client takes none without a broker.
     let (before, after) = records.split_at(2_600);
     step.give(before);
     arrivals.next_batch().await.unwrap();
     stage.broker.kill();
-    step.give(after);
-    stage.broker.restart();
+    // A client may take no input while the broker is down, so the restart must not wait for the pipe.
+    std::thread::scope(|scope| {
+        scope.spawn(|| step.give(after));
+        stage.broker.restart();
+    });
 
     sent.extend(stage.stored(&records, step.finish().await).await);
     let stored = stage.read_all().await;
