@@ -28,7 +28,7 @@ async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
 
     kubectl_shows_them();
     kubectl_waits_for_them();
-    kubectl_scale_is_refused(&kube).await;
+    kubectl_scale_keeps_to_the_limit(&kube).await;
 
     let forward = kube.kubectl_forward("demo", 7650).await;
     let day = std::fs::read_to_string(sample_day()).unwrap();
@@ -164,19 +164,16 @@ fn kubectl_waits_for_them() {
     kubectl(&[&wait[..], &both[..]].concat()).text();
 }
 
-async fn kubectl_scale_is_refused(kube: &Kubernetes) {
+async fn kubectl_scale_keeps_to_the_limit(kube: &Kubernetes) {
     let scale = [
         "scale",
         "-n",
         NAMESPACE,
         "clusters.headwater.dev/demo",
-        "--replicas=3",
+        "--replicas=101",
     ];
     let refusal = kubectl(&scale).refusal();
-    assert!(
-        refusal.contains("spec.replicas must be 1: this version runs clusters of one broker"),
-        "{refusal}"
-    );
+    assert!(refusal.contains("less than or equal to 100"), "{refusal}");
     let demo: Cluster = kube.get(NAMESPACE, "demo").await;
     assert_eq!(demo.spec.replicas, 1);
     // To what it is already, it may be scaled: the subresource works.
