@@ -28,11 +28,18 @@ pub(crate) enum Fault {
 }
 
 impl Fault {
-    /// Each of them.
-    pub(crate) const ALL: [Fault; 3] = [
+    /// The order in which faults repeat: five, three and two of each kind in ten. The first six hold each kind twice.
+    pub(crate) const CYCLE: [Fault; 10] = [
         Fault::LeaderKilled,
         Fault::QuorumLeaderKilled,
         Fault::LeaderFrozen,
+        Fault::LeaderKilled,
+        Fault::QuorumLeaderKilled,
+        Fault::LeaderFrozen,
+        Fault::LeaderKilled,
+        Fault::LeaderKilled,
+        Fault::QuorumLeaderKilled,
+        Fault::LeaderKilled,
     ];
 
     /// Lets it befall a broker of a cluster that is whole, and waits until the cluster is whole again. That it has happened

@@ -23,7 +23,7 @@ use rand::{Rng as _, SeedableRng as _};
 use stage::Cluster;
 
 /// Each kind of fault twice.
-const FAULTS: usize = 2 * Fault::ALL.len();
+const FAULTS: usize = 6;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn one_broker_keeps_what_it_has_acknowledged() {
@@ -76,7 +76,7 @@ async fn keeps_what_it_has_acknowledged(brokers: usize) {
     let client = cluster.client().await;
     let load = Load::start(&client, Cluster::TOPIC, &mut rng);
     let mut began = Vec::new();
-    for fault in Fault::ALL.into_iter().cycle().take(faults) {
+    for fault in Fault::CYCLE.into_iter().cycle().take(faults) {
         tokio::time::sleep(rng.random_range(Duration::ZERO..Duration::from_secs(1))).await;
         began.push(fault.strike(&mut cluster, &mut rng).await);
     }
