@@ -11,6 +11,9 @@ use crate::stage::{Credentials, SMALLEST, Stage, segment_objects, together};
 /// Exit code of `headwater consume` when it has shown a part.
 const PARTLY: i32 = 5;
 
+/// A byte that every segment has: the size of batches depends on timing, and a segment may hold a single record.
+const IN_FIRST_RECORD: u64 = 100;
+
 /// What happens to objects in the store's folder.
 struct Damage {
     /// How a check calls it.
@@ -35,8 +38,8 @@ const DAMAGE: [Damage; 3] = [
         harm: |object| {
             let file = File::options().read(true).write(true).open(object).unwrap();
             let mut byte = [0];
-            file.read_exact_at(&mut byte, 10_000).unwrap();
-            file.write_all_at(&[!byte[0]], 10_000).unwrap();
+            file.read_exact_at(&mut byte, IN_FIRST_RECORD).unwrap();
+            file.write_all_at(&[!byte[0]], IN_FIRST_RECORD).unwrap();
         },
     },
     Damage {
