@@ -9,6 +9,7 @@ mod documentation;
 mod error;
 mod file;
 mod keys;
+mod origin;
 mod parse;
 mod print;
 mod raw;
@@ -17,9 +18,10 @@ mod value;
 
 pub use error::ConfigError;
 pub use keys::{KEYS, Key};
+pub use origin::Origin;
 pub use parse::Machine;
 pub use print::print;
-pub use raw::{Layers, Origin, RawConfig};
+pub use raw::{Layers, RawConfig};
 pub use settings::{
     DiskGuard, KafkaBrokers, KafkaListen, Limits, Listen, LogFormat, Logging, Settings, Storage,
     Tier, TopicDefaults,

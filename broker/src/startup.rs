@@ -2,9 +2,11 @@
 
 mod back;
 mod data;
+mod directory;
 mod findings;
 mod form;
 mod join;
+mod registration;
 mod replicas;
 mod running;
 mod stages;
@@ -12,7 +14,6 @@ mod upkeep;
 
 use futures::future::BoxFuture;
 
-pub(crate) use self::data::boot_id;
 pub use self::running::Running;
 use self::stages::Listening;
 use crate::config::Settings;

@@ -1,6 +1,6 @@
 //! Why the settings were refused.
 
-use super::raw::Origin;
+use super::origin::Origin;
 
 /// Why the settings were refused. Each message says what, where, and what to write instead.
 #[derive(Debug, thiserror::Error)]

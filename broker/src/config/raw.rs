@@ -1,11 +1,11 @@
 //! The winning text of every key, and where it was written.
 
 use std::collections::HashMap;
-use std::fmt;
 
 use super::error::ConfigError;
 use super::file;
 use super::keys::{KEYS, Key};
+use super::origin::Origin;
 
 /// Variables that begin like ours and belong to the command-line client, or name the
 /// configuration file itself.
@@ -29,39 +29,6 @@ pub struct Layers {
     pub variables: Vec<(String, String)>,
     /// Flags: the key they set, how they were written, and the value. Later ones win.
     pub flags: Vec<(String, String, String)>,
-}
-
-/// Where a value was written.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Origin {
-    /// Nowhere.
-    Default,
-    /// In the configuration file.
-    File {
-        /// The file as it was named.
-        path: String,
-        /// Line, counted from one, if it could be told.
-        line: Option<usize>,
-    },
-    /// In this variable of the environment.
-    Variable(String),
-    /// By this flag.
-    Flag(String),
-}
-
-impl fmt::Display for Origin {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Origin::Default => f.write_str("default"),
-            Origin::File {
-                path,
-                line: Some(line),
-            } => write!(f, "{path}:{line}"),
-            Origin::File { path, line: None } => f.write_str(path),
-            Origin::Variable(name) => write!(f, "variable {name}"),
-            Origin::Flag(flag) => write!(f, "flag {flag}"),
-        }
-    }
 }
 
 /// The winning text of every key.

@@ -4,18 +4,17 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
-use headwater_core::replica::{Acks, Append, DuplicateIf, Order, OrderStream, Refusal};
+use headwater_core::replica::{Append, OrderStream, Refusal};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::{Receiving, call};
 use headwater_proto::internal::v1;
-use headwater_record::{Batch, Offset};
-use serde::{Deserialize, Serialize};
+use headwater_record::Batch;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::Forwarding;
-use super::service::APPEND;
+use super::wire::{APPEND, Terms, json};
 use crate::limits::FORWARD_ANSWER_BYTES_MAX;
 use crate::partition::reply::ReplyTo;
 
@@ -31,15 +30,6 @@ pub(super) struct HandedBatch {
     terms: Terms,
     batch: Batch,
     reply: ReplyTo,
-}
-
-/// How a batch is to be appended.
-#[derive(Serialize, Deserialize)]
-pub(super) struct Terms {
-    pub(super) acks: Acks,
-    pub(super) expected_offset: Option<Offset>,
-    pub(super) order: Option<Order>,
-    pub(super) duplicate_if: DuplicateIf,
 }
 
 impl Forwarding {
@@ -182,9 +172,4 @@ async fn send(
             },
         }
     }
-}
-
-/// What brokers say of their own types.
-pub(super) fn json(value: &impl Serialize) -> bytes::Bytes {
-    serde_json::to_vec(value).expect("it has no maps").into()
 }

@@ -10,7 +10,7 @@ use headwater_proto::internal::v1::forward_service_client::ForwardServiceClient;
 use serde::{Deserialize, Serialize};
 
 use super::Forwarding;
-use super::appends::json;
+use super::wire::json;
 use crate::limits::FORWARD_ANSWER_BYTES_MAX;
 
 /// What can be asked of a coordinator.

@@ -2,11 +2,11 @@
 //!
 //! Appends go on one stream for each pair of brokers, which keeps their order (`appends.rs`). Reads and changes of single
 //! partitions are calls of the public services of the other broker's internal listener (`grpc/calls.rs`). Questions about groups
-//! go to their coordinators (`groups.rs`). Nothing is handed on twice: what comes from a broker is answered here or refused.
+//! go to their coordinators (`groups.rs`). Nothing is handed on twice: `grpc/forwarded.rs` answers a broker or refuses.
 
 mod appends;
 mod groups;
-mod service;
+pub(crate) mod wire;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -18,7 +18,6 @@ use tonic::Status;
 
 use self::appends::Handed;
 pub use self::groups::{GroupQuestion, LOOK_INTERVAL};
-pub use self::service::ForwardServer;
 use crate::peers::{Images, PeerChannel, Peers};
 
 /// The way of requests to other brokers.

@@ -23,13 +23,13 @@ use tower::{Service as _, service_fn};
 use uuid::Uuid;
 
 use super::direct::Direct;
+use super::forwarded::ForwardServer;
 use super::quorum::Quorum;
 use super::status::refused;
 use super::{Service, Uncopied};
 use crate::auth::Principal;
 use crate::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
 use crate::facade::Broker;
-use crate::forward::ForwardServer;
 use crate::limits::{
     INTERNAL_CONNECTIONS_MAX, INTERNAL_REQUEST_BYTES_MAX, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
     QUORUM_REQUEST_BYTES_MAX,

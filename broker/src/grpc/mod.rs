@@ -9,6 +9,7 @@ mod cursors;
 mod direct;
 mod elements;
 mod fetched;
+mod forwarded;
 mod group;
 pub(crate) mod internal;
 mod limit;

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Command, EncodedCommand, Image, MetadataError};
-use headwater_core::quorum::{Context, Input, Output, Position, Quorum, Status};
+use headwater_core::quorum::{Context, Input, Message, Output, Position, Quorum, Status};
 use headwater_core::replica::Ticket;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::Reply;
-use super::post::Parcel;
 use super::underway::{Forwarded, Underway};
 use crate::clock::Clock;
 use crate::session::Session;
@@ -25,6 +25,18 @@ pub(crate) struct MemberParts {
     pub(crate) session: Session,
     /// Told how the quorum stands.
     pub(crate) status: watch::Sender<Status>,
+}
+
+/// Something for another broker.
+pub(crate) enum Parcel {
+    /// What the quorum says.
+    Message { to: BrokerId, message: Message },
+    /// A command for the quorum's leader.
+    Command {
+        to: BrokerId,
+        ticket: Ticket,
+        command: EncodedCommand,
+    },
 }
 
 /// What comes to a member beside this broker's own commands.

@@ -17,22 +17,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::Proposal;
-use super::member::FromOthers;
+use super::member::{FromOthers, Parcel};
 use super::underway::Forwarded;
 use crate::limits::{QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_REDIAL};
 use crate::peers::Peers;
-
-/// Something for another broker.
-pub(crate) enum Parcel {
-    /// What the quorum says.
-    Message { to: BrokerId, message: Message },
-    /// A command for the quorum's leader.
-    Command {
-        to: BrokerId,
-        ticket: Ticket,
-        command: EncodedCommand,
-    },
-}
 
 /// Carries parcels until nobody sends any more.
 pub(crate) struct Post {

@@ -11,6 +11,7 @@
 mod fetches;
 mod follower;
 mod in_sync;
+mod leaders;
 pub mod log_ends;
 mod service;
 mod session;
@@ -21,4 +22,4 @@ mod wire;
 pub use fetches::Fetches;
 pub use follower::{Connect, Followers};
 pub use in_sync::InSyncProposals;
-pub use service::Leaders;
+pub use leaders::Leaders;

@@ -3,45 +3,26 @@
 use std::sync::Arc;
 
 use futures::{Stream, stream as streams};
-use headwater_core::ids::{BrokerEpoch, BrokerId, ClusterId};
+use headwater_core::ids::{BrokerEpoch, BrokerId};
 use headwater_core::reason::Reason;
 use headwater_core::replica::Peer;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
 use tonic::body::Body;
 use tonic::{Response, Status};
 
 use super::fetches::Said;
+use super::leaders::Leaders;
 use super::session::Session;
 use super::wire;
-use crate::clock::Clock;
 use crate::grpc::{Calls, answer, refused};
 use crate::limits::{REPLICATION_REQUEST_BYTES_MAX, REPLICATION_REQUESTS_WAITING_MAX};
-use crate::memory::Peers;
 use crate::partition::message::Message;
-use crate::partition::registry::Registry;
-use crate::peers::Images;
 
 /// The one call.
 pub(super) const REPLICATE: &str = "/headwater.internal.v1.ReplicationService/Replicate";
-
-/// What other brokers follow here.
-pub struct Leaders {
-    /// The cluster.
-    pub cluster: ClusterId,
-    /// The newest metadata: who else is a broker.
-    pub image: Images,
-    /// Partitions of this broker.
-    pub registry: Arc<Registry>,
-    /// Memory for what is on its way to followers.
-    pub memory: Peers,
-    /// Says when records were there at the latest.
-    pub clock: Clock,
-    /// Turns true when this broker serves no client any more: streams end.
-    pub unserved: watch::Receiver<bool>,
-}
 
 impl Calls for Arc<Leaders> {
     const NAME: &'static str = "headwater.internal.v1.ReplicationService";

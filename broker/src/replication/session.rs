@@ -16,7 +16,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tonic::Status;
 
 use super::fetches::Said;
-use super::service::Leaders;
+use super::leaders::Leaders;
 use super::wire;
 use crate::limits::{
     FETCH_STARVED_BYTES, REPLICATION_BYTES, REPLICATION_HIGH_WATERMARK_DELAY,

@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::{RestoreOptions, Step, stop};
+use crate::clock::boot_id;
 use crate::group::RESTORED;
-use crate::startup::boot_id;
 use crate::tier::metadata_head;
 
 /// It is there from the first to the last moment of a restore, and no broker starts beside it.

@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use anyhow::{Context as _, bail};
 use headwater_core::ids::{BrokerId, ClusterId, IncarnationId};
 use headwater_core::metadata::{
-    self, Answered, Command, FEATURE_LEVEL, FormCluster, Format, GROUPS_LEVEL, Identity, Image,
-    LocalBackend, MetadataError, MetadataReport, Refused, RegisterBroker,
+    self, Answered, Command, FormCluster, Format, GROUPS_LEVEL, Identity, Image, LocalBackend,
+    MetadataError, MetadataReport, Refused, RegisterBroker,
 };
 use headwater_core::quorum::Quorum;
 use headwater_log::Disk;
@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use super::join::find_others;
+use super::registration::{Belonging, Retired, registration};
 use crate::clock::{Clock, wall_ms};
 use crate::config::{Settings, TopicDefaults};
 use crate::error::BrokerError;
@@ -32,14 +33,6 @@ pub(super) struct Ways {
     pub(super) metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
-/// Where a data directory belongs.
-#[derive(Clone, Copy)]
-pub(super) struct Belonging {
-    pub(super) cluster: ClusterId,
-    /// Its id in a cluster of several, which it has just joined.
-    pub(super) joined: Option<BrokerId>,
-}
-
 impl Ways {
     /// What makes a broker one of several; `None` without an internal listener.
     pub(super) fn membership(
@@ -55,11 +48,6 @@ impl Ways {
         })
     }
 }
-
-/// The cluster goes on without this broker for good.
-#[derive(Clone, Debug, thiserror::Error)]
-#[error("{0}")]
-pub(super) struct Retired(pub(super) String);
 
 /// The metadata while the data directory is being opened.
 pub(super) enum Metadata {
@@ -190,24 +178,6 @@ pub(super) fn join(
              together from two; restore the one that belongs here",
             other.map_or_else(String::new, |other| other.id.to_string())
         ),
-    }
-}
-
-/// How this start registers, whose incarnation has begun.
-pub(super) fn registration(
-    settings: &Settings,
-    identity: &Identity,
-    listeners: &Listeners,
-) -> RegisterBroker {
-    RegisterBroker {
-        storage: identity.storage(),
-        incarnations: identity.incarnations().to_vec(),
-        node_name: settings.node_name.clone(),
-        version: env!("CARGO_PKG_VERSION").to_owned(),
-        feature_level_max: FEATURE_LEVEL,
-        addresses: listeners.clone(),
-        rack: settings.rack.clone(),
-        lost_writes: identity.opened().lost_writes(),
     }
 }
 

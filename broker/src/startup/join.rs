@@ -14,8 +14,8 @@ use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 use uuid::Uuid;
 
-use super::data::Directory;
-use super::form::{self, Belonging, Retired};
+use super::directory::Directory;
+use super::registration::{Belonging, Retired, registration};
 use crate::clock::wall_ms;
 use crate::config::Settings;
 use crate::limits::{JOIN_RETRY, JOIN_TIMEOUT};
@@ -34,7 +34,7 @@ pub(super) async fn join(
     let directory = directory
         .change(move |identity| identity.begin_incarnation(incarnation, wall_ms()))
         .await?;
-    let registration = form::registration(settings, &directory.identity, listeners);
+    let registration = registration(settings, &directory.identity, listeners);
     let command = EncodedCommand::of(&registration.into(), &Image::default())?;
     let response = loop {
         if let Some(response) = ask(members, peers, &command).await? {

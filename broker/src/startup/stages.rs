@@ -13,8 +13,10 @@ use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::{mpsc, watch};
 use uuid::Uuid;
 
-use super::data::{self, Data, Directory};
-use super::form::{Belonging, Retired, Ways};
+use super::data::{self, Data};
+use super::directory::{self, Directory};
+use super::form::Ways;
+use super::registration::{Belonging, Retired};
 use super::running::{Addresses, Process, Running};
 use super::upkeep::Upkeep;
 use super::{back, join, replicas};
@@ -120,9 +122,9 @@ impl Listening {
         let deadline = Instant::now() + patience;
         let directory = loop {
             let settings = base.settings.clone();
-            let identified = tokio::task::spawn_blocking(move || data::identify(&settings));
+            let identified = tokio::task::spawn_blocking(move || directory::identify(&settings));
             match identified.await.context("opening the data directory")? {
-                Err(error) if data::is_in_use(&error) && Instant::now() < deadline => {
+                Err(error) if directory::is_in_use(&error) && Instant::now() < deadline => {
                     tracing::info!(%error, "waits for the other broker to end");
                     base.process.waits(format!("{error:#}"));
                     tokio::time::sleep(DIRECTORY_LOOK_INTERVAL).await;

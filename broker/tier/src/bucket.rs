@@ -8,7 +8,7 @@ use crate::error::TierError;
 use crate::fence::FenceWatch;
 use crate::limits::{FRAME_BYTES_MAX, LIST_PAGE, MANIFEST_NUMBERS_TRIED_MAX};
 use crate::manifest::Manifest;
-use crate::store::{Listed, Store, StoreError, StoreErrorKind};
+use crate::store::{Listed, Store, StoreError, StoreErrorKind, list_all};
 use crate::sweep::{SweepReport, is_old};
 use crate::tier::Tier;
 use crate::wire::uuid;
@@ -316,18 +316,4 @@ pub async fn newest_manifest(
         }
     }
     Ok(Newest { found, passed_over })
-}
-
-pub(crate) async fn list_all(store: &dyn Store, prefix: &str) -> Result<Vec<String>, StoreError> {
-    let mut keys: Vec<String> = Vec::new();
-    loop {
-        let listed = store
-            .list(prefix, keys.last().map(String::as_str), LIST_PAGE)
-            .await?;
-        let more = listed.len() >= LIST_PAGE;
-        keys.extend(listed.into_iter().map(|listed| listed.key));
-        if !more {
-            return Ok(keys);
-        }
-    }
 }

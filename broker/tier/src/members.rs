@@ -3,10 +3,21 @@
 use std::collections::BTreeMap;
 
 use headwater_log::planted::{self, Bug};
+use uuid::Uuid;
 
 use crate::error::TierError;
 use crate::limits::CONFIRMED_AGE_MS_MAX;
-use crate::owner::Owner;
+
+/// A process that owns a cluster's objects, beside those of other brokers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Owner {
+    /// Its broker.
+    pub broker: u32,
+    /// Under which the broker is registered: it rises with each start on a data directory.
+    pub epoch: u64,
+    /// Drawn by the process: on two copies of the metadata two may have one epoch.
+    pub process: Uuid,
+}
 
 /// The brokers of a cluster, as one of them knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

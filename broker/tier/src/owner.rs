@@ -11,27 +11,15 @@ use bytes::Bytes;
 use headwater_log::planted::{self, Bug};
 use uuid::Uuid;
 
-use crate::bucket::list_all;
 use crate::error::TierError;
 use crate::limits::{OWNER_NUMBERS_TRIED_MAX, OWNERS_KEPT};
-use crate::members::Members;
-use crate::store::StoreErrorKind;
+use crate::members::{Members, Owner};
+use crate::store::{StoreErrorKind, list_all};
 use crate::tier::Tier;
 use crate::{frame, keys, wire};
 
 const OWNER: [u8; 4] = *b"HWTN";
 const OWNER_BYTES_MAX: u64 = 64 * 1024;
-
-/// A process that owns a cluster's objects, beside those of other brokers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Owner {
-    /// Its broker.
-    pub broker: u32,
-    /// Under which the broker is registered: it rises with each start on a data directory.
-    pub epoch: u64,
-    /// Drawn by the process: on two copies of the metadata two may have one epoch.
-    pub process: Uuid,
-}
 
 /// What an owner has put: who it is, and who owned the objects beside it then.
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use prost::Message as _;
 use uuid::Uuid;
 
-use super::describe::GroupDescription;
+use super::description::GroupDescription;
 use super::key::GroupKey;
 use super::state::CommittedOffset;
 use crate::metadata::WireError;

@@ -15,7 +15,6 @@ use super::limits::{
 use super::outbox::Outbox;
 use super::record::encode;
 use super::replay::Replay;
-use super::rewrite::Rewrite;
 use super::state::{Change, Groups};
 use super::topology::Topology;
 use crate::replica::{Ticket, TurnContext};
@@ -66,6 +65,17 @@ pub struct Coordinator {
     pub(super) rewrite: Option<Rewrite>,
     /// What surrounds the present turn.
     pub(super) context: TurnContext,
+}
+
+/// Groups on their way to the end of the log.
+#[derive(Debug)]
+pub(super) struct Rewrite {
+    /// Where it began: the log start to be.
+    pub(super) start: Offset,
+    /// Bytes of the log before.
+    pub(super) log_bytes_before: u64,
+    /// The last group that was written again.
+    pub(super) last: Option<GroupKey>,
 }
 
 impl Coordinator {

@@ -8,7 +8,7 @@ use headwater_record::{Batch, Offset};
 
 use super::assignor::Assignor;
 use super::classic;
-use super::describe::GroupDescription;
+use super::description::GroupDescription;
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
 pub use super::refusal::Refusal;
 use super::state::{Client, CommittedOffset};

@@ -41,6 +41,7 @@ mod backup;
 pub mod classic;
 mod coordinator;
 mod describe;
+mod description;
 mod effect;
 mod key;
 pub mod limits;
@@ -64,7 +65,7 @@ mod topology;
 pub use assignor::Assignor;
 pub use backup::GroupOffsets;
 pub use coordinator::{Coordinator, GroupConfig};
-pub use describe::{
+pub use description::{
     Agreed, ClassicTexts, GroupDescription, GroupState, GroupSummary, MemberDescription,
 };
 pub use effect::{Answer, Assignment, Caller, Input, Join, Output, Progress, Refusal, Request};

@@ -6,25 +6,12 @@
 //! turn writes. A rewrite that a restart cuts short begins anew, and what it has written stays until then.
 
 use headwater_log::planted::{self, Bug};
-use headwater_record::Offset;
 
-use super::coordinator::Coordinator;
+use super::coordinator::{Coordinator, Rewrite};
 use super::effect::Output;
-use super::key::GroupKey;
 use super::limits::REWRITE_TURNS_MAX;
 use super::record::encode;
 use super::state::Change;
-
-/// Groups on their way to the end of the log.
-#[derive(Debug)]
-pub(super) struct Rewrite {
-    /// Where it began: the log start to be.
-    start: Offset,
-    /// Bytes of the log before.
-    log_bytes_before: u64,
-    /// The last group that was written again.
-    last: Option<GroupKey>,
-}
 
 impl Coordinator {
     /// Writes some groups again, if the log is long. `log_bytes` is how long it was before this turn.

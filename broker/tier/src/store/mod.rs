@@ -13,6 +13,8 @@ use std::ops::Range;
 use async_trait::async_trait;
 use bytes::Bytes;
 
+use crate::limits::LIST_PAGE;
+
 /// An object store. Nothing here retries or times out: the shell puts that on, or the caller tries again later.
 ///
 /// An error says nothing about the effect: a put that failed may have happened, now or later. Hence keys are never used
@@ -177,6 +179,21 @@ impl StoreErrorKind {
             StoreErrorKind::NoStore => "no_store",
             StoreErrorKind::Unsupported => "unsupported",
             StoreErrorKind::Other => "other",
+        }
+    }
+}
+
+/// Every key below a prefix, page by page.
+pub(crate) async fn list_all(store: &dyn Store, prefix: &str) -> Result<Vec<String>, StoreError> {
+    let mut keys: Vec<String> = Vec::new();
+    loop {
+        let listed = store
+            .list(prefix, keys.last().map(String::as_str), LIST_PAGE)
+            .await?;
+        let more = listed.len() >= LIST_PAGE;
+        keys.extend(listed.into_iter().map(|listed| listed.key));
+        if !more {
+            return Ok(keys);
         }
     }
 }

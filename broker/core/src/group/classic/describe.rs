@@ -1,7 +1,9 @@
 //! Classic groups for those who look at them.
 
 use super::group::{ClassicGroup, Phase};
-use crate::group::describe::{Agreed, ClassicTexts, GroupState, GroupSummary, MemberDescription};
+use crate::group::description::{
+    Agreed, ClassicTexts, GroupState, GroupSummary, MemberDescription,
+};
 
 impl ClassicGroup {
     /// `summary` is that of a group without members.

@@ -17,23 +17,22 @@ use tonic::body::Body;
 use tonic::{Response, Status};
 use uuid::Uuid;
 
-use super::appends::{Terms, json};
-use super::groups::GroupQuestion;
+use super::{Calls, answer, refused};
 use crate::facade::{Broker, ProduceRequest, Route};
-use crate::grpc::{Calls, answer, refused};
+use crate::forward::GroupQuestion;
+use crate::forward::wire::{APPEND, Terms, json};
 use crate::limits::{MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX, STREAM_ACKS_PER_MESSAGE_MAX};
 use crate::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 
-pub(super) const APPEND: &str = "/headwater.internal.v1.ForwardService/Append";
 const ASK_COORDINATOR: &str = "/headwater.internal.v1.ForwardService/AskCoordinator";
 
 /// `ForwardService`, without the generated server, which would copy batches.
 #[derive(Clone)]
-pub struct ForwardServer {
+pub(super) struct ForwardServer {
     /// Does what was handed on.
-    pub broker: Arc<Broker>,
+    pub(super) broker: Arc<Broker>,
     /// Turns true when this broker serves no client any more: streams end.
-    pub unserved: watch::Receiver<bool>,
+    pub(super) unserved: watch::Receiver<bool>,
 }
 
 impl Calls for ForwardServer {
