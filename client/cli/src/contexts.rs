@@ -6,22 +6,10 @@ use headwater_client::ENDPOINT_DEFAULT;
 use serde::{Deserialize, Serialize};
 
 use crate::failure::{Exit, Failure, Outcome};
-use crate::place::{Place, Written};
+use crate::place::{Context, Place};
 
 /// Environment variable that names the file.
 pub(crate) const CONTEXTS_ENV: &str = "HEADWATER_CONTEXTS";
-
-/// One cluster by name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "Written", into = "Written")]
-pub(crate) struct Context {
-    /// What it is called here.
-    pub(crate) name: String,
-    /// Where it is.
-    pub(crate) place: Place,
-    /// Namespace of topic names without one; `None` is the cluster's default.
-    pub(crate) namespace: Option<String>,
-}
 
 /// The file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

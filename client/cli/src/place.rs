@@ -5,7 +5,17 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::contexts::Context;
+/// One cluster by name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "Written", into = "Written")]
+pub(crate) struct Context {
+    /// What it is called here.
+    pub(crate) name: String,
+    /// Where it is.
+    pub(crate) place: Place,
+    /// Namespace of topic names without one; `None` is the cluster's default.
+    pub(crate) namespace: Option<String>,
+}
 
 /// Where a cluster is.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,10 +10,19 @@ use tokio::sync::{Notify, Semaphore, SemaphorePermit};
 use super::config::ProducerConfig;
 use super::delivery::{BatchDelivery, Delivery, Outcome};
 use super::queue::{Content, Draft, OpenBatch, Queue, Ticket, TopicState, encoded_size_max};
-use super::topics::FoundTopic;
 use crate::brokers::Leader;
 use crate::clock::BootTime;
 use crate::error::Error;
+
+/// What a producer has to know of a topic.
+#[derive(Debug)]
+pub(super) struct FoundTopic {
+    /// `namespace/name`.
+    pub(super) full_name: Arc<str>,
+    pub(super) batch_bytes_max: usize,
+    /// By partition, of which there is at least one.
+    pub(super) leaders: Vec<Leader>,
+}
 
 /// One part in so many of the topic's limit is left free: what a codec can add to records that do
 /// not compress (0.4 % for lz4, less for the others).

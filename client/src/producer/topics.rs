@@ -3,24 +3,14 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use super::accumulator::Accumulator;
+use super::accumulator::{Accumulator, FoundTopic};
 use crate::admin::Admin;
 use crate::backoff::Backoff;
-use crate::brokers::{Brokers, Leader, leaders};
+use crate::brokers::{Brokers, leaders};
 use crate::clock::BootTime;
 use crate::error::Error;
 use crate::limits;
 use crate::types::{Broker, TopicMetadata};
-
-/// What a producer has to know of a topic.
-#[derive(Debug)]
-pub(super) struct FoundTopic {
-    /// `namespace/name`.
-    pub(super) full_name: Arc<str>,
-    pub(super) batch_bytes_max: usize,
-    /// By partition, of which there is at least one.
-    pub(super) leaders: Vec<Leader>,
-}
 
 impl FoundTopic {
     fn read(brokers: &[Broker], topic: &TopicMetadata) -> Result<FoundTopic, Error> {

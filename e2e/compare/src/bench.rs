@@ -6,14 +6,13 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use crate::figures::{Figure, Row, Sample};
+use crate::figures::{Figure, Sample};
 use crate::process::{SERVER_CPU, Usage, on_load_cpu, output, usage};
 use crate::progress::say;
 use crate::rounds::{Outcome, Rounds, caught};
-use crate::scenario::{Floor, Scenario, What, Work};
-use crate::scenarios::BULK;
 use crate::systems::{Bulk, Class, Paced, Records, System, Told, Who};
 use crate::tools::Tools;
+use crate::work::{BULK, Floor, Work};
 
 /// Which part of a load a system gets: what a record costs does not depend on how many there are, and a run would take
 /// minutes. NATS has no batches, and syncs each message by itself.
@@ -54,7 +53,7 @@ pub(crate) struct Effort {
 
 /// All servers.
 pub(crate) struct Bench {
-    effort: Effort,
+    pub(crate) effort: Effort,
     /// The program with the floors, unless they are left out.
     floors: Option<PathBuf>,
     servers: Vec<Server>,
@@ -169,28 +168,15 @@ impl Bench {
         format!("compare-{}", self.topics)
     }
 
-    /// Measures a scenario. What fails stands in its row.
-    pub(crate) fn run(&mut self, scenario: &Scenario) -> Vec<Row> {
-        let touched_bytes = match scenario.work {
-            What::Load(work) => self.scaled(work).stored().total_bytes(),
-            What::Special(_) => BULK.records.total_bytes(),
-        };
-        let runs = scenario.runs(self.effort.runs);
-        let mut rounds = Rounds::new(scenario.id, runs, 2 * touched_bytes);
-        match scenario.work {
-            What::Load(work) => self.run_load(scenario, work, &mut rounds),
-            What::Special(special) => {
-                while rounds.next() {
-                    special(self, &mut rounds);
-                }
-            }
-        }
-        rounds.rows()
-    }
-
-    fn run_load(&mut self, scenario: &Scenario, work: Work, rounds: &mut Rounds) {
-        let subjects: Vec<(Who, Class)> = scenario
-            .classes
+    /// Measures one load on every system of the classes, and the floors.
+    pub(crate) fn run_load(
+        &mut self,
+        work: Work,
+        classes: &[Class],
+        floors: &[Floor],
+        rounds: &mut Rounds,
+    ) {
+        let subjects: Vec<(Who, Class)> = classes
             .iter()
             .flat_map(|class| class.systems().iter().map(|who| (*who, *class)))
             .collect();
@@ -201,7 +187,7 @@ impl Bench {
             }
         }
         let floors = match self.floors {
-            Some(_) => scenario.floors,
+            Some(_) => floors,
             None => &[],
         };
         while rounds.next() {
@@ -352,35 +338,6 @@ fn fewer(work: Work, divisor: u64) -> Work {
                 warm_up: paced.warm_up / divisor / per_ms * per_ms,
                 ..paced
             })
-        }
-    }
-}
-
-impl Work {
-    fn partitions(&self) -> u32 {
-        match self {
-            Work::Bulk(bulk) | Work::Drain(bulk) => bulk.partitions,
-            Work::OneAtATime(_) | Work::Paced(_) => 1,
-        }
-    }
-
-    /// What is in the topic afterwards.
-    fn stored(&self) -> Records {
-        match self {
-            Work::Bulk(bulk) | Work::Drain(bulk) => bulk.records,
-            Work::OneAtATime(records) => *records,
-            Work::Paced(paced) => Records {
-                count: paced.warm_up + paced.records.count,
-                ..paced.records
-            },
-        }
-    }
-
-    fn readers(&self) -> u64 {
-        match self {
-            Work::Bulk(_) | Work::OneAtATime(_) => 0,
-            Work::Drain(_) => 1,
-            Work::Paced(paced) => paced.readers,
         }
     }
 }

@@ -18,6 +18,7 @@ mod scenarios;
 mod special;
 mod systems;
 mod tools;
+mod work;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -97,7 +98,7 @@ fn main() -> Result<()> {
     let mut failures = Vec::new();
     for scenario in wanted {
         let started = Instant::now();
-        let rows = bench.run(scenario);
+        let rows = scenario.run(&mut bench);
         // After each one, so that a run that is broken off has not been for nothing.
         results.add(
             scenario,

@@ -1,8 +1,11 @@
 //! What a scenario is made of.
 
-use crate::figures::Figure;
+use crate::bench::Bench;
+use crate::figures::{Figure, Row};
+use crate::rounds::Rounds;
 use crate::special::Special;
-use crate::systems::{Bulk, Class, Paced, Records};
+use crate::systems::Class;
+use crate::work::{BULK, Floor, Work};
 
 /// A question to all systems.
 pub(crate) struct Scenario {
@@ -23,6 +26,24 @@ pub(crate) struct Scenario {
 }
 
 impl Scenario {
+    /// Measures it. A failure stands in its row.
+    pub(crate) fn run(&self, bench: &mut Bench) -> Vec<Row> {
+        let touched_bytes = match self.work {
+            What::Load(work) => bench.scaled(work).stored().total_bytes(),
+            What::Special(_) => BULK.records.total_bytes(),
+        };
+        let mut rounds = Rounds::new(self.id, self.runs(bench.effort.runs), 2 * touched_bytes);
+        match self.work {
+            What::Load(work) => bench.run_load(work, self.classes, self.floors, &mut rounds),
+            What::Special(special) => {
+                while rounds.next() {
+                    special(bench, &mut rounds);
+                }
+            }
+        }
+        rounds.rows()
+    }
+
     /// By its whole name, or by what stands before the dash.
     pub(crate) fn is_named(&self, name: &str) -> bool {
         let rest = self.id.strip_prefix(name);
@@ -41,22 +62,6 @@ pub(crate) enum What {
     /// One load, for every system in turn.
     Load(Work),
     Special(Special),
-}
-
-/// What the systems do.
-#[derive(Clone, Copy)]
-pub(crate) enum Work {
-    Bulk(Bulk),
-    /// Reads what was written just before; only the reading counts.
-    Drain(Bulk),
-    OneAtATime(Records),
-    Paced(Paced),
-}
-
-/// `xtask floor` with these arguments.
-pub(crate) struct Floor {
-    pub(crate) name: &'static str,
-    pub(crate) arguments: &'static [&'static str],
 }
 
 /// What must hold between medians.

@@ -2,9 +2,10 @@
 //! [`NOT_YET`].
 
 use crate::figures::Figure;
-use crate::scenario::{Aim, Floor, Scenario, What, Work};
+use crate::scenario::{Aim, Scenario, What};
 use crate::special;
 use crate::systems::{Bulk, Class, Paced, Records};
+use crate::work::{BULK, Floor, Work};
 
 const OURS: &str = "Headwater, replicated";
 
@@ -16,17 +17,6 @@ const KAFKA_REPLICATED: &str = "Kafka, 3 brokers";
 const KAFKA_SYNCED: &str = "Kafka, flush.messages=1";
 const NATS_SYNCED: &str = "NATS, sync_interval=always";
 const ECHO_FLOOR: &str = "floor: echo, stream";
-
-/// S1's load, which others start from.
-pub(crate) const BULK: Bulk = Bulk {
-    records: Records {
-        count: 1 << 20,
-        bytes: 1 << 10,
-    },
-    partitions: 1,
-    batch_bytes: 1000 << 10,
-    linger_ms: 5,
-};
 
 /// What has a number, and nothing measures.
 pub(crate) const NOT_YET: &[(&str, &str)] = &[("S12", "failover and a slow follower")];

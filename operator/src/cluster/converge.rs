@@ -5,41 +5,13 @@ use headwater_crds::{Cluster, Reason, Verdict};
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::dereference::{Found, InternalSecret};
+use super::outcome::{Outcome, Pinned};
 use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
 use super::{Error, build, children, disk, disruption, fields, form, members, observe, scale};
 use crate::apply;
 use crate::brokers::BrokerError;
 use crate::context::Context;
-
-/// What a reconciliation came to.
-pub(super) struct Outcome {
-    pub(super) verdict: Verdict,
-    /// The reason before the disks had their say: it tells whether an eviction is under way.
-    restart_reason: Reason,
-    /// What runs from now on while the resource says nothing; none: as before.
-    pub(super) pinned: Option<Pinned>,
-    /// The brokers that partitions were just spread over.
-    pub(super) balanced_over: Option<String>,
-}
-
-/// What runs until the resource asks for something else.
-pub(super) struct Pinned {
-    pub(super) image: String,
-    pub(super) version: String,
-}
-
-impl Outcome {
-    /// A verdict, and no other news for the status.
-    pub(super) fn of(verdict: Verdict) -> Outcome {
-        Outcome {
-            restart_reason: verdict.reason(),
-            verdict,
-            pinned: None,
-            balanced_over: None,
-        }
-    }
-}
 
 /// Brings the children to what the resource asks, and says how far they are.
 pub(super) async fn converge(

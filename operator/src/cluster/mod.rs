@@ -15,6 +15,7 @@ mod form;
 mod identity;
 mod members;
 mod observe;
+mod outcome;
 mod restart;
 mod scale;
 mod slot;

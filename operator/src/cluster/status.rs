@@ -7,8 +7,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 
-use super::converge::Outcome;
 use super::dereference::Found;
+use super::outcome::Outcome;
 use super::slot::{Node, Slot};
 use super::{build, claims, findings};
 

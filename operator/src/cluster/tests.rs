@@ -13,8 +13,8 @@ use headwater_crds::{Cluster, ClusterStatus, Reason, Verdict};
 use serde_json::Value;
 
 use super::build;
-use super::converge::Outcome;
 use super::dereference::{Found, InternalSecret};
+use super::outcome::Outcome;
 use super::slot::Slot;
 use super::status::status;
 use super::validate::{ValidCluster, paused, validate};

@@ -3,9 +3,8 @@
 
 use std::ffi::OsString;
 
-use crate::contexts::Context;
 use crate::failure::{Failure, Outcome};
-use crate::place::InKubernetes;
+use crate::place::{Context, InKubernetes};
 use crate::session::Session;
 
 /// Not part of this build

@@ -9,8 +9,8 @@ use headwater_client::Header;
 use serde::de::{Deserialize, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
-use super::form::ParsedRecord;
 use super::json::{bytes_of, from_base64};
+use super::parsed::ParsedRecord;
 use crate::moment::parse_instant;
 
 /// Its fields, in small letters; those of the input may have others.

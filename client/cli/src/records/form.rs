@@ -2,30 +2,14 @@
 
 use std::io::BufRead;
 
-use bytes::Bytes;
-use headwater_client::Header;
 use serde_json::value::RawValue;
 
 use super::described::Described;
 use super::doubt::note_described;
 use super::input::{Fault, Input, Place};
 use super::json::bytes_of;
+use super::parsed::ParsedRecord;
 use super::text::Lines;
-
-/// A record as it stands in the input.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ParsedRecord {
-    /// The line in which it begins, from one.
-    pub(crate) line: u64,
-    /// Absent is a null key.
-    pub(crate) key: Option<Bytes>,
-    /// Absent is a null value.
-    pub(crate) value: Option<Bytes>,
-    /// In order.
-    pub(crate) headers: Vec<Header>,
-    /// Absent: when it is sent.
-    pub(crate) timestamp_ms: Option<i64>,
-}
 
 /// Form of the input.
 #[derive(Clone, Debug, PartialEq, Eq)]

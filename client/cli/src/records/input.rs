@@ -6,7 +6,7 @@ use serde::de::IgnoredAny;
 use tokio::sync::mpsc;
 
 use super::encoding::{NO_TEXT, WRONG_ENCODING};
-use super::form::ParsedRecord;
+use super::parsed::ParsedRecord;
 use crate::failure::{Failure, Outcome};
 use crate::moment::show_utc;
 

@@ -6,6 +6,7 @@ pub(crate) mod encoding;
 pub(crate) mod form;
 mod input;
 pub(crate) mod json;
+pub(crate) mod parsed;
 pub(crate) mod read;
 pub(crate) mod render;
 pub(crate) mod source;

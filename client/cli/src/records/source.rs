@@ -134,7 +134,7 @@ pub(super) mod tests {
     use std::io::Cursor;
 
     use super::*;
-    use crate::records::form::ParsedRecord;
+    use crate::records::parsed::ParsedRecord;
 
     /// What came of an input.
     #[derive(Debug, Default)]

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 
 use super::doubt::{note_described, refuse_document};
-use super::form::ParsedRecord;
 use super::input::{Fault, Input};
+use super::parsed::ParsedRecord;
 
 /// What stands in a line: the value, or key and value if there is a separator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

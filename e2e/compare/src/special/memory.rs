@@ -4,9 +4,8 @@ use crate::bench::Bench;
 use crate::figures::{Figure, Sample};
 use crate::process::usage;
 use crate::rounds::Rounds;
-use crate::scenario::Work;
-use crate::scenarios::BULK;
 use crate::systems::{Class, EVERYBODY};
+use crate::work::{BULK, Work};
 
 /// The servers of this run, after one more bulk load and its reading.
 pub(crate) fn memory(bench: &mut Bench, rounds: &mut Rounds) {

@@ -3,9 +3,8 @@
 use crate::bench::Bench;
 use crate::figures::{Figure, Sample};
 use crate::rounds::{Outcome, Rounds};
-use crate::scenario::Work;
-use crate::scenarios::BULK;
 use crate::systems::{Class, EVERYBODY, System, Who};
+use crate::work::{BULK, Work};
 
 /// Each on a server of its own with a GiB. NATS only unsynced: a synced GiB takes it half an hour.
 pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {

@@ -15,9 +15,9 @@ use crate::bench::Bench;
 use crate::figures::{Figure, Sample};
 use crate::process::{LOAD_CPU, move_to_load_cpu, on_server_cpu, output};
 use crate::rounds::{Outcome, Rounds, caught};
-use crate::scenarios::BULK;
 use crate::systems::Headwater;
 use crate::tools::Tools;
+use crate::work::BULK;
 
 const BYTES: u64 = 1 << 30;
 const SEGMENT_BYTES: u64 = 16 << 20;

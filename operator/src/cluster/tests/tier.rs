@@ -3,8 +3,8 @@
 use headwater_crds::{Cluster, ClusterStatus, Reason, Verdict};
 
 use super::{MINIMAL, build, cluster, found, settings, valid};
-use crate::cluster::converge::Outcome;
 use crate::cluster::dereference::Found;
+use crate::cluster::outcome::Outcome;
 use crate::cluster::status::status;
 use crate::cluster::validate::validate;
 

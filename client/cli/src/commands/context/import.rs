@@ -4,10 +4,9 @@ use std::path::PathBuf;
 
 use kube::ResourceExt as _;
 
-use crate::contexts::Context;
 use crate::failure::{Failure, Outcome};
 use crate::kubernetes::{KubeArgs, Kubernetes};
-use crate::place::{InKubernetes, Place};
+use crate::place::{Context, InKubernetes, Place};
 use crate::session::Session;
 
 /// Add a context that tunnels to a Cluster in Kubernetes

@@ -5,12 +5,12 @@ mod import;
 
 use serde::Serialize;
 
-use crate::contexts::{Context, Contexts, Target};
+use crate::contexts::{Contexts, Target};
 use crate::failure::{Exit, Failure, Outcome};
 #[cfg(not(feature = "kubernetes"))]
 use crate::kubernetes as import;
 use crate::output::{Answer, OutputArgs, columns, facts, print};
-use crate::place::{InKubernetes, Place};
+use crate::place::{Context, InKubernetes, Place};
 use crate::session::Session;
 
 /// Manage named clusters

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use super::caution::Caution;
 use crate::failure::Outcome;
-use crate::records::form::ParsedRecord;
+use crate::records::parsed::ParsedRecord;
 use crate::records::source::Handover;
 use crate::talk::Talk;
 
