@@ -1,18 +1,16 @@
 //! A real broker process on a folder and ports of its own.
 
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use headwater_client::{Client, ClientConfig};
 
 use crate::process::forget;
-use crate::{Process, Program};
+use crate::{Process, Program, free_port};
 
 /// How long a broker may take to serve, or to stop.
 const PATIENCE: Duration = Duration::from_secs(180);
@@ -232,32 +230,4 @@ fn http_get(port: u16, path: &str) -> Option<String> {
     stream.read_to_string(&mut answer).ok()?;
     let (head, body) = answer.split_once("\r\n\r\n")?;
     head.starts_with("HTTP/1.1 200").then(|| body.to_owned())
-}
-
-/// A port that nobody listens on just now, and that this process has not been given before: whoever was may not listen yet,
-/// or be about to start again. Not from the range that outgoing connections take theirs from, or a client that reconnects
-/// during a restart could take it.
-///
-/// It is not looked for by listening on it: a program that another thread starts at that moment holds on to the socket for
-/// some milliseconds, in which the port seems to be served.
-pub fn free_port() -> u16 {
-    static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
-    loop {
-        let port = rand::random_range(20_000..32_000);
-        let new = GIVEN.lock().expect("nobody panics with it").insert(port);
-        if new && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
-            return port;
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn no_port_is_given_twice() {
-        let ports: BTreeSet<u16> = (0..1_000).map(|_| free_port()).collect();
-        assert_eq!(ports.len(), 1_000);
-    }
 }

@@ -2,7 +2,8 @@
 
 use tempfile::TempDir;
 
-use crate::broker::{Broker, BrokerOptions, free_port};
+use crate::broker::{Broker, BrokerOptions};
+use crate::free_port;
 
 /// The secret that brokers show each other, in hexadecimal digits.
 const SECRET: &str = "5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e";

@@ -9,15 +9,17 @@ mod cluster;
 mod history;
 pub mod kubernetes;
 mod load;
+mod port;
 mod process;
 mod program;
 mod small_disk;
 mod versitygw;
 
-pub use broker::{Broker, BrokerOptions, free_port};
+pub use broker::{Broker, BrokerOptions};
 pub use cluster::start_cluster;
 pub use history::{History, read_all};
 pub use load::Load;
+pub use port::free_port;
 pub use process::Process;
 pub use program::{
     Program, all_flights, dist_folder, headwater, headwater_at_home, repository, sample_day,

@@ -56,9 +56,7 @@ fn settings(dir: &Path, port: u16) -> Settings {
 }
 
 fn start_on(dir: TempDir) -> Starting {
-    let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = free.local_addr().unwrap().port();
-    drop(free);
+    let port = crate::port::free_port();
     let settings = settings(dir.path(), port);
     let broker = tokio::spawn(headwater_broker::start(settings));
     Starting { dir, port, broker }

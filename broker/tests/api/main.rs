@@ -15,6 +15,8 @@ mod lifecycle;
 mod monitoring;
 mod old_data;
 mod operations;
+#[path = "../../../e2e/src/port.rs"]
+pub mod port;
 mod produce;
 #[path = "../s3_server/mod.rs"]
 mod s3_server;

@@ -1,11 +1,11 @@
 //! `headwater cluster start`, and the other commands against several brokers.
 
 use std::io::{BufRead, BufReader};
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 
 use crate::broker::interrupt;
+use crate::port::free_port;
 use crate::support::{Run, program, run, run_with_input};
 
 /// Ends with the test, and its brokers with it.
@@ -69,19 +69,11 @@ impl Drop for Cluster {
 
 /// Brokers keep the ports of their files: here free ones, for other tests run beside this one.
 pub(crate) fn choose_ports(dir: &Path, brokers: usize) {
-    let listeners: Vec<_> = (0..brokers * 4)
-        .map(|_| TcpListener::bind("127.0.0.1:0").expect("a port is free"))
-        .collect();
-    let addresses: Vec<_> = listeners
-        .iter()
-        .map(|listener| listener.local_addr().expect("it is bound"))
-        .collect();
-    for (index, listen) in addresses.chunks(4).enumerate() {
-        let name = format!("broker-{}", index + 1);
-        let names = ["client", "internal", "http", "kafka"].iter().zip(listen);
-        let listen: String = names
-            .map(|(name, address)| format!("  {name}: {address}\n"))
-            .collect();
+    for number in 1..=brokers {
+        let name = format!("broker-{number}");
+        let listen = ["client", "internal", "http", "kafka"]
+            .map(|listener| format!("  {listener}: 127.0.0.1:{}\n", free_port()))
+            .concat();
         let config = format!(
             "data_dir: {name}\nnode_name: {name}\ninternal:\n  secret_file: secret\nshutdown_grace: 2s\nlisten:\n{listen}"
         );

@@ -11,6 +11,8 @@ mod golden;
 #[cfg(feature = "embedded")]
 mod groups;
 mod kubernetes;
+#[path = "../../../../e2e/src/port.rs"]
+pub mod port;
 #[cfg(feature = "embedded")]
 mod produce;
 #[cfg(feature = "kubernetes")]

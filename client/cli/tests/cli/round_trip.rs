@@ -5,6 +5,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use crate::broker::{Broker, interrupt, quickstart};
+use crate::port::free_port;
 use crate::support::{finish, program, run};
 
 const SAMPLE: &str = concat!(
@@ -377,9 +378,7 @@ fn doctor_and_health_are_green_and_perf_measures() {
 
 #[test]
 fn doctor_waits_for_a_broker_that_is_still_starting() {
-    let free = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-    let endpoint = free.local_addr().expect("it has one").to_string();
-    drop(free);
+    let endpoint = format!("127.0.0.1:{}", free_port());
     let doctor = {
         let endpoint = endpoint.clone();
         std::thread::spawn(move || run(&["doctor", "--wait", "1m", "--endpoint", &endpoint]))
