@@ -166,6 +166,7 @@ impl Admin {
     /// Who leads what, for these topics or (empty) for all.
     pub async fn metadata(&self, topics: &[&str]) -> Result<Metadata, Error> {
         let metadata = self.metadata_of_any(topics).await?;
+        self.brokers.learn_id(&metadata.cluster_id);
         self.brokers.learn(&metadata.brokers);
         Ok(metadata)
     }

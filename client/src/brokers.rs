@@ -1,6 +1,7 @@
 //! The brokers as a client knows them: a connection to each that it needs.
 
 use std::collections::HashMap;
+use std::future::pending;
 use std::sync::Arc;
 
 use headwater_proto::v1;
@@ -44,8 +45,22 @@ struct Inner {
     known: Known,
 }
 
-/// Where brokers are, as one of them has said.
-type Known = Arc<watch::Sender<Vec<v1::Broker>>>;
+type Known = Arc<watch::Sender<Cluster>>;
+
+/// The cluster, as one of its brokers has described it.
+#[derive(Debug, Default)]
+struct Cluster {
+    id: String,
+    brokers: Vec<v1::Broker>,
+}
+
+impl Cluster {
+    /// Whether this answer from `address` comes from the broker that belongs there.
+    fn expects(&self, address: &str, answer: &v1::GetClusterResponse) -> bool {
+        let is_meant = |it: &v1::Broker| it.address == address && it.broker_id == answer.broker_id;
+        self.id == answer.cluster_id && self.brokers.iter().any(is_meant)
+    }
+}
 
 impl Brokers {
     /// Connections with the usual windows. Must be called within a Tokio runtime.
@@ -106,6 +121,30 @@ impl Brokers {
         }
     }
 
+    /// Resolves once a leader that `transport` reaches through another broker answers at its own address. Never resolves
+    /// for a direct connection.
+    pub(crate) fn shortcut(
+        &self,
+        transport: &Transport,
+        leader: Option<&str>,
+    ) -> impl Future<Output = ()> + Send + use<> {
+        let forwarded = leader.filter(|_| transport.hands_on());
+        let dialed = forwarded.and_then(|address| self.dial(address));
+        async move {
+            if let Some((_, mut is_reached)) = dialed
+                && is_reached.wait_for(|is_reached| *is_reached).await.is_ok()
+            {
+                return;
+            }
+            pending().await
+        }
+    }
+
+    /// Whether more than one broker is known.
+    pub(crate) fn are_several(&self) -> bool {
+        self.inner.known.borrow().brokers.len() > 1
+    }
+
     /// The connection to a leader, which goes on trying. `None` if the address cannot be one.
     fn dial(&self, address: &str) -> Option<(Transport, watch::Receiver<bool>)> {
         let mut dialed = self.inner.dialed.lock();
@@ -123,8 +162,8 @@ impl Brokers {
         };
         let transport = Transport::lazy(&config, self.inner.window_bytes).ok()?;
         let (reached, is_reached) = watch::channel(false);
-        let (any, known) = (self.inner.any.clone(), self.inner.known.subscribe());
-        let dialing = dial(any, transport.clone(), address.to_owned(), known, reached);
+        let known = self.inner.known.subscribe();
+        let dialing = dial(transport.clone(), address.to_owned(), known, reached);
         let new = Dialed {
             transport: transport.clone(),
             is_reached: is_reached.clone(),
@@ -136,7 +175,7 @@ impl Brokers {
 
     /// Connections to all brokers but the one behind [`any`](Brokers::any).
     pub(crate) fn others(&self) -> Vec<Transport> {
-        let known = self.inner.known.borrow().clone();
+        let known = self.inner.known.borrow().brokers.clone();
         let others = known
             .iter()
             .filter(|broker| !self.inner.any.leads_to(&broker.address));
@@ -151,6 +190,13 @@ impl Brokers {
         leader.is_none_or(|address| !is_first || transport.leads_to(address))
     }
 
+    /// Takes notice of the cluster's id.
+    pub(crate) fn learn_id(&self, id: &str) {
+        self.inner
+            .known
+            .send_modify(|cluster| id.clone_into(&mut cluster.id));
+    }
+
     /// Takes notice of the brokers that there are.
     pub(crate) fn learn(&self, brokers: &[v1::Broker]) {
         let addresses = brokers.iter().map(|broker| broker.address.clone());
@@ -159,29 +205,25 @@ impl Brokers {
         let mut dialed = self.inner.dialed.lock();
         dialed.retain(|address, _| is_there(address));
         let known = brokers.iter().filter(|broker| !broker.address.is_empty());
-        self.inner.known.send_replace(known.cloned().collect());
+        self.inner
+            .known
+            .send_modify(|cluster| cluster.brokers = known.cloned().collect());
     }
 }
 
 /// Connects, until the broker that is meant answers. Behind a forwarded port there may be another one, or another cluster.
 async fn dial(
-    any: Transport,
     transport: Transport,
     address: String,
-    mut known: watch::Receiver<Vec<v1::Broker>>,
+    mut known: watch::Receiver<Cluster>,
     reached: watch::Sender<bool>,
 ) {
-    let ask = |transport: Transport| async move {
-        let request = transport.unary(v1::GetClusterRequest {});
-        let answer = transport.cluster_service().get_cluster(request).await;
-        answer.ok().map(tonic::Response::into_inner)
-    };
     loop {
-        if let Some(there) = ask(transport.clone()).await
-            && (known.borrow_and_update().iter())
-                .any(|it| it.address == address && it.broker_id == there.broker_id)
-            && let Some(here) = ask(any.clone()).await
-            && here.cluster_id == there.cluster_id
+        let request = transport.unary(v1::GetClusterRequest {});
+        if let Ok(answer) = transport.cluster_service().get_cluster(request).await
+            && known
+                .borrow_and_update()
+                .expects(&address, answer.get_ref())
         {
             reached.send_replace(true);
             return;

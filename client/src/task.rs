@@ -1,6 +1,6 @@
 //! A task that ends with its owner.
 
-use std::future::Future;
+use std::future::{Future, pending};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
@@ -28,5 +28,13 @@ impl<T> Future for Task<T> {
 impl<T> Drop for Task<T> {
     fn drop(&mut self) {
         self.0.abort();
+    }
+}
+
+/// Waits for a task if there is one.
+pub(crate) async fn optional<T>(task: &mut Option<Task<T>>) -> Option<T> {
+    match task {
+        Some(task) => task.await,
+        None => pending().await,
     }
 }

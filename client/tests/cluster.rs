@@ -285,6 +285,94 @@ async fn a_broker_that_takes_connections_and_says_nothing_is_passed_over() {
     client.admin().metadata(&["t"]).await.expect("it knows");
 }
 
+/// A client whose timeouts are too long to end the wait for a frozen broker.
+fn patient_client(broker: &Fake) -> Client {
+    let mut config = broker.config();
+    config.request_timeout = Duration::from_secs(100);
+    config.keepalive_interval = Duration::from_secs(100);
+    Client::connect_lazy(config).expect("the address is well-formed")
+}
+
+/// A producer and a consumer of `t` that have passed one record through each partition.
+async fn at_work(client: &Client) -> (Producer, Consumer) {
+    let producer = producer(client);
+    stored(send(&producer, 0, 1).await).await;
+    let consumer = client.consumer().topic("t", Position::Earliest);
+    let consumer = consumer.refresh_interval(Duration::from_secs(3600));
+    let mut consumer = consumer.build().await.expect("it is there");
+    read(&mut consumer, PARTITIONS).await;
+    (producer, consumer)
+}
+
+/// Three brokers. Clients cannot reach the second, but the first forwards to it.
+async fn cluster_with_an_unreachable_broker() -> [Fake; 3] {
+    let mut brokers = cluster().await;
+    brokers[1].stop().await;
+    brokers[1].state().stopped.clear();
+    brokers
+}
+
+#[tokio::test]
+async fn clients_leave_a_frozen_leader_for_its_successor() {
+    let [first, second, third] = cluster().await;
+    let (producer, mut consumer) = at_work(&patient_client(&first)).await;
+    second.freeze().await;
+    third.lead([1, 4]);
+    stored(send(&producer, 1, 1).await).await;
+    assert_eq!(read(&mut consumer, PARTITIONS).await, [["1"]; PARTITIONS]);
+}
+
+#[tokio::test]
+async fn clients_leave_a_frozen_broker_that_forwards_for_them() {
+    let [first, mut second, third] = cluster_with_an_unreachable_broker().await;
+    third.lead([0, 3]);
+    let (producer, mut consumer) = at_work(&patient_client(&first)).await;
+    first.freeze().await;
+    let deliveries = send(&producer, 1, 1).await;
+    second.start_again().await;
+    stored(deliveries).await;
+    check(&third, 2);
+    assert_eq!(read(&mut consumer, PARTITIONS).await, [["1"]; PARTITIONS]);
+}
+
+#[tokio::test]
+async fn a_producer_goes_to_a_leader_that_becomes_reachable() {
+    let [first, mut second, _third] = cluster_with_an_unreachable_broker().await;
+    let producer = producer(&first.client());
+    stored(send(&producer, 0, 1).await).await;
+    let streams = first.state().next_stream;
+    second.start_again().await;
+    let mut sent = 1;
+    let moved = async {
+        while first.state().next_stream == streams {
+            stored(send(&producer, sent, 1).await).await;
+            sent += 1;
+        }
+    };
+    timeout(Duration::from_secs(20), moved)
+        .await
+        .expect("in time");
+    check(&first, sent);
+    assert_eq!(
+        first.state().arrivals.len(),
+        sent * PARTITIONS,
+        "none came twice"
+    );
+}
+
+#[tokio::test]
+async fn a_producer_without_a_leader_does_not_wait_for_a_frozen_broker() {
+    let [first, second, third] = cluster().await;
+    third.lead([0, 3]);
+    let address = std::mem::take(&mut first.state().brokers[1]);
+    let producer = producer(&patient_client(&first));
+    stored(send(&producer, 0, 1).await).await;
+    first.freeze().await;
+    first.state().brokers[1] = address;
+    stored(send(&producer, 1, 1).await).await;
+    check(&second, 2);
+}
+
 #[tokio::test]
 async fn any_of_several_addresses_will_do() {
     let [mut first, second, _third] = cluster().await;

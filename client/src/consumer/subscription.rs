@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_proto::framing::Receiving;
 use headwater_proto::v1;
 use headwater_proto::v1::subscribe_response::Message;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::partition::Reading;
 use crate::admin::Admin;
@@ -13,7 +13,7 @@ use crate::backoff::Backoff;
 use crate::brokers::{Brokers, Leader, leaders};
 use crate::error::Error;
 use crate::limits;
-use crate::task::Task;
+use crate::task::{Task, optional};
 use crate::transport::Transport;
 use crate::types::Metadata;
 use crate::wire::{partition_number, wire_offset};
@@ -23,6 +23,9 @@ const SUBSCRIBE: &str = "/headwater.v1.ConsumerService/Subscribe";
 
 /// How often the broker is to say that it is there, at least.
 const HEARTBEAT_MAX: Duration = Duration::from_secs(5);
+
+/// The same among several brokers, where silence makes the consumer look for a new leader.
+const HEARTBEAT_IN_CLUSTER_MAX: Duration = Duration::from_secs(1);
 
 /// Heartbeats that may be missed before nobody is thought to be there.
 const HEARTBEATS_MISSED: u32 = 3;
@@ -62,6 +65,10 @@ pub(super) struct Subscription {
     open_at: Instant,
     /// When the silence has lasted too long, if others bring data meanwhile.
     silent_at: Instant,
+    /// When to ask who leads, if the stream stays silent.
+    doubt_at: Instant,
+    /// That question. A task for the same reason as `opening`.
+    doubt: Option<Task<Result<Option<Metadata>, Error>>>,
     /// The broker could not be reached, or leads no more: others have to be asked who does.
     is_lost: bool,
 }
@@ -87,6 +94,8 @@ impl Subscription {
             opening: None,
             open_at: now,
             silent_at: now,
+            doubt_at: now,
+            doubt: None,
             is_lost: false,
         }
     }
@@ -137,8 +146,6 @@ impl Subscription {
     }
 
     async fn try_next(&mut self, readings: &[Reading]) -> Result<Option<Event>, Error> {
-        // Heartbeats come more often, so that silence means that nobody is there.
-        let silence_max = self.settings.request_timeout;
         if self.stream.is_none() {
             match self.open(readings).await? {
                 Opened::Stream(transport, answers) => self.stream = Some((transport, answers)),
@@ -147,17 +154,38 @@ impl Subscription {
                     return Ok(Some(Event::Leaders(Box::new(metadata))));
                 }
             }
-            self.silent_at = Instant::now() + silence_max;
+            self.heard();
         }
         if self.leader.is_none() {
-            self.silent_at = Instant::now() + silence_max;
+            self.silent_at = Instant::now() + self.settings.request_timeout;
         }
-        let (transport, answers) = self.stream.as_mut().expect("it was opened above");
-        let message = match timeout_at(self.silent_at, answers.message()).await {
-            Ok(answer) => answer.map_err(|status| transport.error(status))?,
-            Err(_elapsed) => return Err(transport.timeout()),
+        let message = loop {
+            let (transport, answers) = self.stream.as_mut().expect("it was opened above");
+            let brokers = &self.settings.brokers;
+            let may_doubt = self.doubt.is_none() && brokers.are_several();
+            tokio::select! {
+                biased;
+                () = brokers.shortcut(transport, self.leader.as_deref()) => {
+                    self.restart();
+                    return Ok(None);
+                }
+                answer = timeout_at(self.silent_at, answers.message()) => match answer {
+                    Ok(answer) => break answer.map_err(|status| transport.error(status))?,
+                    Err(_elapsed) => return Err(transport.timeout()),
+                },
+                () = sleep_until(self.doubt_at), if may_doubt => {
+                    self.doubt = Some(Task::spawn(self.search(&self.request(readings))));
+                }
+                moved = optional(&mut self.doubt) => {
+                    self.doubt = None;
+                    self.doubt_at = Instant::now() + limits::BROKER_SILENCE;
+                    if let Some(Ok(Some(metadata))) = moved {
+                        return Ok(Some(Event::Leaders(Box::new(metadata))));
+                    }
+                }
+            }
         };
-        self.silent_at = Instant::now() + silence_max;
+        self.heard();
         let Some(message) = message else {
             self.end(None);
             return Ok(None);
@@ -177,9 +205,17 @@ impl Subscription {
         }
     }
 
+    /// The broker has given a sign of life. Heartbeats come sooner than either deadline.
+    fn heard(&mut self) {
+        let now = Instant::now();
+        self.silent_at = now + self.settings.request_timeout;
+        self.doubt_at = now + limits::LEADER_SILENCE;
+        self.doubt = None;
+    }
+
     async fn open(&mut self, readings: &[Reading]) -> Result<Opened, Error> {
         if self.opening.is_none() {
-            tokio::time::sleep_until(self.open_at).await;
+            sleep_until(self.open_at).await;
             let request = self.request(readings);
             let search = self.is_lost.then(|| self.search(&request));
             let (brokers, leader) = (self.settings.brokers.clone(), self.leader.clone());
@@ -239,7 +275,11 @@ impl Subscription {
                 }),
             }
         }
-        let heartbeat = HEARTBEAT_MAX.min(self.settings.request_timeout / HEARTBEATS_MISSED);
+        let heartbeat_max = match self.settings.brokers.are_several() {
+            true => HEARTBEAT_IN_CLUSTER_MAX,
+            false => HEARTBEAT_MAX,
+        };
+        let heartbeat = heartbeat_max.min(self.settings.request_timeout / HEARTBEATS_MISSED);
         v1::SubscribeRequest {
             subscriptions,
             heartbeat_interval_ms: heartbeat.as_millis() as i32,

@@ -18,7 +18,7 @@ use crate::brokers::{Brokers, Leader};
 use crate::clock::BootTime;
 use crate::config::ClientConfig;
 use crate::error::Error;
-use crate::task::Task;
+use crate::task::{Task, optional};
 
 /// How often batches are looked at for their age, at least.
 const EXPIRY_CHECK_MAX: Duration = Duration::from_millis(500);
@@ -378,6 +378,10 @@ impl Driver {
                 );
                 stream.drain(pause);
             }
+            Event::Shortcut => {
+                stream.has_shortcut = true;
+                stream.drain(Duration::ZERO);
+            }
             Event::Ended(error) => {
                 tracing::info!(%error, "the produce stream has ended");
                 let lanes = self.lanes_on(link);
@@ -536,12 +540,4 @@ enum Pumped {
 
 fn expiry_interval(accumulator: &Accumulator) -> Duration {
     (accumulator.config().delivery_timeout / 10).min(EXPIRY_CHECK_MAX)
-}
-
-/// Waits for a task if there is one.
-async fn optional<T>(task: &mut Option<Task<T>>) -> Option<T> {
-    match task {
-        Some(task) => task.await,
-        None => pending().await,
-    }
 }

@@ -28,7 +28,12 @@ impl Driver {
 
     /// Asks other brokers who leads, for as long as a leader cannot be reached.
     pub(super) fn search_leaders(&mut self, now: BootTime) {
-        let is_lost = |driver: &Driver| driver.links.iter().any(|link| link.is_lost(now));
+        let is_lost = |driver: &Driver| {
+            driver
+                .links
+                .iter()
+                .any(|link| link.is_lost(&driver.brokers, now))
+        };
         if !self.is_leader_unknown && !is_lost(self) {
             self.leader_search = None;
             return;
@@ -52,10 +57,11 @@ impl Driver {
         self.is_leader_unknown = false;
         let now = BootTime::now();
         for link in 0..self.links.len() {
+            let has_shortcut = self.links[link].stream().is_some_and(|it| it.has_shortcut);
             let leader = self.links[link].leader();
             let is_deposed = |lane: &usize| self.accumulator.leader(*lane) != *leader;
             let is_silent = self.links[link].silent_for(now) > limits::LEADER_SILENCE;
-            if is_silent && self.lanes_on(link).iter().any(is_deposed) {
+            if is_silent && (has_shortcut || self.lanes_on(link).iter().any(is_deposed)) {
                 tracing::warn!("a broker does not answer, and another one leads");
                 self.disconnect(link, Some(Duration::ZERO));
             }
@@ -65,7 +71,7 @@ impl Driver {
     /// Looks no more for brokers to which no lane sends.
     fn leave_unused(&mut self, now: BootTime) {
         for link in 0..self.links.len() {
-            if self.links[link].is_lost(now) && self.lanes_on(link).is_empty() {
+            if self.links[link].is_lost(&self.brokers, now) && self.lanes_on(link).is_empty() {
                 self.links[link].close();
             }
         }

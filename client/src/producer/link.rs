@@ -124,12 +124,13 @@ impl Link {
     }
 
     /// Whether its broker cannot be reached, so that another one may lead by now.
-    pub(super) fn is_lost(&self, now: BootTime) -> bool {
+    pub(super) fn is_lost(&self, brokers: &Brokers, now: BootTime) -> bool {
         let is_opening = matches!(self.connection, Connection::Opening(_));
-        self.leader.is_some() && (is_opening || self.silent_for(now) > limits::LEADER_SILENCE)
+        (is_opening || self.silent_for(now) > limits::LEADER_SILENCE)
+            && (self.leader.is_some() || brokers.are_several())
     }
 
-    /// Whether everything is answered before the broker stops, and how long to wait then.
+    /// The pause before the next stream, once a draining stream has all its answers.
     pub(super) fn drained(&mut self) -> Option<Duration> {
         self.stream()?.drained()
     }

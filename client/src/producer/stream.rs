@@ -1,8 +1,10 @@
 //! One produce stream: its credit, and the task that drains its answers.
 
+use std::pin::pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use headwater_proto::framing::Receiving;
 use headwater_proto::v1;
 use headwater_proto::v1::produce_stream_request::Message as Request;
@@ -30,6 +32,8 @@ pub(super) enum Event {
     Acks(v1::ProduceStreamAcks),
     /// The broker is about to stop: finish what is outstanding, then connect again after this.
     Draining(Duration),
+    /// The stream goes through another broker, and the leader now answers at its own address.
+    Shortcut,
     /// The stream has ended.
     Ended(Error),
 }
@@ -44,8 +48,10 @@ pub(super) struct ProduceStream {
     credit_bytes: i64,
     /// Bytes that are. `outstanding_bytes <= credit_bytes`, or it is a single batch.
     outstanding_bytes: i64,
-    /// Set when the broker is about to stop: nothing more is sent.
+    /// Set when the stream is to be replaced: nothing more is sent.
     draining: Option<Duration>,
+    /// A direct stream to the leader will replace it.
+    pub(super) has_shortcut: bool,
     /// Answers have to be taken from the connection as they come, or their small frames use up
     /// h2's budget for unread ones.
     _drain: Task<()>,
@@ -63,11 +69,16 @@ impl ProduceStream {
     ) -> Result<ProduceStream, Error> {
         let mut pause = pause;
         loop {
-            tokio::time::sleep(pause).await;
+            tokio::time::sleep(std::mem::take(&mut pause)).await;
             let transport = brokers.reach(leader.as_deref()).await;
-            match ProduceStream::open_once(&transport, acks).await {
+            let shortcut = || brokers.shortcut(&transport, leader.as_deref());
+            let opened = tokio::select! {
+                opened = ProduceStream::open_once(&transport, acks, shortcut()) => opened,
+                () = shortcut() => continue,
+            };
+            match opened {
                 // The connection has broken meanwhile, and leads to somebody else.
-                Ok(_) if !brokers.is_to(&transport, leader.as_deref()) => pause = Duration::ZERO,
+                Ok(_) if !brokers.is_to(&transport, leader.as_deref()) => {}
                 Err(error) if error.is_transient() => {
                     tracing::debug!(%error, "no produce stream yet");
                     pause = backoff.next_pause();
@@ -77,7 +88,11 @@ impl ProduceStream {
         }
     }
 
-    async fn open_once(transport: &Transport, acks: Acks) -> Result<ProduceStream, Error> {
+    async fn open_once(
+        transport: &Transport,
+        acks: Acks,
+        shortcut: impl Future<Output = ()> + Send + 'static,
+    ) -> Result<ProduceStream, Error> {
         let (requests, receiver) = mpsc::unbounded_channel();
         let open = v1::ProduceStreamOpen {
             acks: v1::Acks::from(acks).into(),
@@ -104,8 +119,12 @@ impl ProduceStream {
         let (sender, events) = mpsc::channel(EVENTS_MAX);
         let transport = transport.clone();
         let drain = Task::spawn(async move {
+            let mut shortcut = pin!(shortcut.fuse());
             loop {
-                let event = next_event(&transport, &mut answers).await;
+                let event = tokio::select! {
+                    event = next_event(&transport, &mut answers) => event,
+                    () = &mut shortcut => Event::Shortcut,
+                };
                 let last = matches!(event, Event::Ended(_));
                 if sender.send(event).await.is_err() || last {
                     return;
@@ -118,6 +137,7 @@ impl ProduceStream {
             credit_bytes: opened.credit_bytes,
             outstanding_bytes: 0,
             draining: None,
+            has_shortcut: false,
             _drain: drain,
         })
     }
@@ -155,12 +175,12 @@ impl ProduceStream {
         self.outstanding_bytes = self.outstanding_bytes.saturating_sub(bytes.max(0)).max(0);
     }
 
-    /// The broker is about to stop.
+    /// Sends nothing more. The next stream opens `pause` after the last answer.
     pub(super) fn drain(&mut self, pause: Duration) {
         self.draining = Some(pause);
     }
 
-    /// Whether, and how long to pause for, everything is answered before the broker stops.
+    /// The pause before the next stream, once a draining stream has all its answers.
     pub(super) fn drained(&self) -> Option<Duration> {
         self.draining.filter(|_| self.outstanding_bytes == 0)
     }

@@ -56,6 +56,8 @@ pub(crate) struct State {
     pub(crate) brokers: Vec<String>,
     /// Brokers that do not run.
     pub(crate) stopped: HashSet<i32>,
+    /// Brokers that keep their connections and answer nothing.
+    pub(crate) frozen: HashSet<i32>,
     /// Who coordinates all groups.
     pub(crate) coordinator: i32,
     /// How often somebody asked who leads.
@@ -131,6 +133,7 @@ pub(crate) struct Fake {
     pub(crate) address: SocketAddr,
     id: i32,
     server: JoinHandle<()>,
+    freeze: Arc<Notify>,
 }
 
 impl Fake {
@@ -139,6 +142,7 @@ impl Fake {
         let state = State {
             brokers: Vec::new(),
             stopped: HashSet::new(),
+            frozen: HashSet::new(),
             coordinator: 1,
             metadata_requests: 0,
             topics: BTreeMap::new(),
@@ -180,12 +184,14 @@ impl Fake {
             brokers.push(address.to_string());
             brokers.len() as i32
         };
-        let server = serve(Arc::clone(&shared), id, listener);
+        let freeze = Arc::default();
+        let server = serve(Arc::clone(&shared), id, listener, Arc::clone(&freeze));
         Fake {
             shared,
             address,
             id,
             server,
+            freeze,
         }
     }
 
@@ -229,6 +235,13 @@ impl Fake {
         }
     }
 
+    /// Answers nothing more and keeps its connections open, like a stopped process or a lost node.
+    pub(crate) async fn freeze(&self) {
+        self.freeze.notify_one();
+        self.until("it is frozen", |state| state.frozen.contains(&self.id))
+            .await;
+    }
+
     /// Starts again at the same address with the same records.
     pub(crate) async fn start_again(&mut self) {
         let listener = loop {
@@ -238,7 +251,8 @@ impl Fake {
             }
         };
         self.state().stopped.remove(&self.id);
-        self.server = serve(Arc::clone(&self.shared), self.id, listener);
+        let freeze = Arc::clone(&self.freeze);
+        self.server = serve(Arc::clone(&self.shared), self.id, listener, freeze);
     }
 
     /// A client with short pauses.
@@ -275,15 +289,20 @@ impl Drop for Fake {
 }
 
 /// Connections live in a task set of the server's, so that aborting it breaks them.
-fn serve(shared: Arc<Shared>, id: i32, listener: TcpListener) -> JoinHandle<()> {
-    let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
+fn serve(
+    shared: Arc<Shared>,
+    id: i32,
+    listener: TcpListener,
+    freeze: Arc<Notify>,
+) -> JoinHandle<()> {
+    let (stop, mut stopped) = tokio::sync::oneshot::channel::<()>();
     let runtime = std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
             .expect("a runtime can be made");
         let listener = listener.into_std().expect("it is a socket");
-        runtime.block_on(async move {
+        let is_frozen = runtime.block_on(async {
             let listener = TcpListener::from_std(listener).expect("it is a socket");
             let server = tonic::transport::Server::builder()
                 .add_service(
@@ -298,13 +317,21 @@ fn serve(shared: Arc<Shared>, id: i32, listener: TcpListener) -> JoinHandle<()> 
                     Arc::clone(&shared),
                     id,
                 )))
-                .add_service(ClusterServiceServer::new(topics::Cluster(shared, id)))
+                .add_service(ClusterServiceServer::new(topics::Cluster(
+                    Arc::clone(&shared),
+                    id,
+                )))
                 .serve_with_incoming(TcpListenerStream::new(listener));
             tokio::select! {
-                result = server => result.expect("it serves"),
-                _ = stopped => {}
+                result = tokio::spawn(server) => panic!("the server ended: {result:?}"),
+                _ = &mut stopped => false,
+                () = freeze.notified() => true,
             }
         });
+        if is_frozen {
+            shared.state().frozen.insert(id);
+            let _ = stopped.blocking_recv();
+        }
         // Dropping the runtime breaks all connections.
     });
     tokio::spawn(async move {
