@@ -204,3 +204,6 @@ switch (step) {
   default:
     throw new Error(`no such step: ${step}`)
 }
+
+// After a broker restart, disconnect() can leave a connection open, which keeps Node running.
+process.stdout.write('', () => process.exit())

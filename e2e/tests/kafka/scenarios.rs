@@ -160,12 +160,8 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
     let (first, records) = (client.records(0..100), client.records(100..3_000));
     let mut sent = stage.produce(client, "none", &first).await;
     let mut reader = client.start(&stage.bootstrap, &["read", TOPIC, "3000", "0"]);
-    // Some clients do not retry the lookup of their first offsets, so the kill waits for the first record. Not with
-    // KafkaJS: its running consumer can stall after a kill, as docs/clients.md says.
-    let mut read: Vec<Read> = Vec::new();
-    if client.name != "kafkajs" {
-        read.push(reader.next().await.expect("it reads"));
-    }
+    // Some clients do not retry the lookup of their first offsets, so the kill waits for the first record.
+    let mut read: Vec<Read> = vec![reader.next().await.expect("it reads")];
 
     let consumer = stage.client.consumer().topic(TOPIC, Position::Latest);
     let mut arrivals = consumer.build().await.unwrap();
