@@ -37,6 +37,11 @@ pub fn everything(needs: &str) -> bool {
     asked
 }
 
+/// Whether tests run at full length, as `cargo xtask prove` asks with `HEADWATER_EXHAUSTIVE`.
+pub fn is_exhaustive() -> bool {
+    std::env::var_os("HEADWATER_EXHAUSTIVE").is_some()
+}
+
 /// Whether this process may mount file systems.
 pub fn is_root() -> bool {
     let root = rustix::process::geteuid().is_root();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use headwater_client::types::{Durability, TopicConfig};
 use headwater_client::{ProducerConfig, ProducerRecord};
-use headwater_e2e::{Broker, Load, everything, read_all, seed};
+use headwater_e2e::{Broker, Load, everything, is_exhaustive, read_all, seed};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -18,9 +18,10 @@ async fn a_few_kills_under_load_lose_and_duplicate_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hundred_kills_under_load_lose_and_duplicate_nothing() {
+async fn many_kills_under_load_lose_and_duplicate_nothing() {
     if everything("") {
-        kill_under_load(100, Durability::Fsync).await;
+        let kills = if is_exhaustive() { 100 } else { 30 };
+        kill_under_load(kills, Durability::Fsync).await;
     }
 }
 

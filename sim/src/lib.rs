@@ -23,9 +23,13 @@ mod reader;
 pub mod rng;
 mod run;
 mod scenario;
+#[cfg(test)]
+mod search;
 pub mod seeds;
 mod settings;
 mod simulation;
+#[cfg(test)]
+mod tests;
 pub mod trace;
 pub mod world;
 

@@ -28,6 +28,10 @@ enum Proof {
     ClusterSimulation,
     /// Recovers from every crash image instead of a sample.
     CrashImages,
+    /// Kills one broker 100 times under load.
+    BrokerKills,
+    /// Stops the object store for three minutes under load. Needs versitygw.
+    StoreOutage,
     /// Puts three brokers through 50 faults and a rolling restart under load.
     ClusterFaults,
     /// Runs all Kafka clients against three brokers, with each value of listen.kafka_brokers.
@@ -70,6 +74,8 @@ fn prove(proof: Proof, seeds: u64) -> Result<()> {
         Proof::CrashImages => {
             execute(cargo("test").args(["-p", "headwater-log", "-p", "headwater-core"]))
         }
+        Proof::BrokerKills => execute(&mut e2e("kill", 2)),
+        Proof::StoreOutage => execute(e2e("tier", 1).arg("outage::")),
         Proof::ClusterFaults => {
             let tests = ["three_brokers", "rolling_restart"];
             execute(e2e("cluster", 1).args(tests).env("HEADWATER_FAULTS", "50"))

@@ -18,6 +18,7 @@ mod operations;
 #[path = "../../../e2e/src/port.rs"]
 pub mod port;
 mod produce;
+mod restore;
 #[path = "../s3_server/mod.rs"]
 mod s3_server;
 mod tier;

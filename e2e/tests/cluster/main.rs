@@ -62,7 +62,7 @@ async fn a_rolling_restart_fails_no_record() {
     let longest = promises.silences(&began).into_iter().max().unwrap();
     kept(&cluster, &client, promises, &began).await;
     // The bound needs an idle machine: `cargo xtask prove` runs one test at a time.
-    if std::env::var_os("HEADWATER_EXHAUSTIVE").is_some() {
+    if headwater_e2e::is_exhaustive() {
         assert!(longest < Duration::from_secs(1), "a gap of {longest:?}");
     }
 }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use headwater_client::types::TopicConfig;
 use headwater_client::{Client, ConsumerRecord, Position};
-use headwater_e2e::{Load, Versitygw, read_all};
+use headwater_e2e::{Load, Versitygw, is_exhaustive, read_all};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
@@ -13,7 +13,8 @@ use crate::stage::{Credentials, SMALLEST, Stage, together};
 const PARTITIONS: u32 = 3;
 /// How long the store is away: so long that all that waits for it waits many times, health speaks of it, and what a
 /// reader at the end is sent was never in the tier.
-const AWAY: Duration = Duration::from_secs(180);
+const AWAY: Duration = Duration::from_secs(60);
+const AWAY_EXHAUSTIVE: Duration = Duration::from_secs(180);
 const WINDOW: Duration = Duration::from_secs(5);
 /// What of the rate before must be left. The load is paced, far below what a broker takes, so that nothing is to be seen
 /// of an outage that holds up no producer; other tests share the machine, now these and then those, and may take half.
@@ -58,7 +59,12 @@ async fn a_store_that_is_away_stops_no_producer_and_gets_everything_later() {
     let shown = stage.run(&["tier", "status", "t"]);
     eprintln!("$ headwater tier status t\n{shown}");
     assert!(shown.contains("not reachable"), "{shown}");
-    tokio::time::sleep(AWAY.saturating_sub(gone.elapsed())).await;
+    let outage = if is_exhaustive() {
+        AWAY_EXHAUSTIVE
+    } else {
+        AWAY
+    };
+    tokio::time::sleep(outage.saturating_sub(gone.elapsed())).await;
     let away = (stored(&stage).await - stored_before) / gone.elapsed().as_secs_f64();
     eprintln!("records a second: {before:.0} with the store, {away:.0} without");
     assert!(

@@ -2,11 +2,10 @@
 
 use super::bugs::BUGS;
 use super::run;
+use crate::search::assert_all_found;
 
 /// Seeds that a debug build runs within seconds.
 const SEEDS: u64 = 6;
-/// Within so many seeds every planted bug is found.
-const SEEDS_TO_FIND_MAX: u64 = 100;
 
 #[test]
 fn clusters_keep_their_promises() {
@@ -24,11 +23,5 @@ fn a_seed_gives_the_same_trace_to_the_byte() {
 
 #[test]
 fn every_planted_bug_of_clusters_is_found() {
-    for &(name, bug) in BUGS {
-        let mut seeds = 1..=SEEDS_TO_FIND_MAX;
-        let found = seeds.find(|&seed| run(seed, Some(bug), false).failure.is_some());
-        let seed = found.unwrap_or_else(|| panic!("{name} was not found"));
-        // What is found is the bug: without it the seed is well.
-        assert_eq!(run(seed, None, false).failure, None, "seed {seed}");
-    }
+    assert_all_found(BUGS, |seed, bug| run(seed, bug, false).failure);
 }

@@ -1,10 +1,7 @@
 //! The producer against a broker that refuses, cuts and stalls.
 
-mod fake;
-
 use std::time::Duration;
 
-use fake::{Fake, Fault};
 use futures::future::join_all;
 use headwater_client::{
     Batch, BatchBuilder, Compression, Delivery, Error, Producer, ProducerConfig, ProducerRecord,
@@ -13,6 +10,8 @@ use headwater_client::{
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tokio::time::timeout;
+
+use crate::fake::{self, Fake, Fault};
 
 /// Every record is a batch of its own, so that faults hit single records.
 fn one_by_one() -> ProducerConfig {

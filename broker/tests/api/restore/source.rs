@@ -9,7 +9,7 @@ use headwater_tier::{bucket, keys};
 use uuid::Uuid;
 
 use super::harness::{Bucket, TestBroker, batch_values};
-use super::s3_server::{Fault, S3Server, Strike};
+use crate::s3_server::{Fault, S3Server, Strike};
 
 async fn dry(bucket: &Bucket) -> anyhow::Result<RestoreReport> {
     let dir = tempfile::tempdir().unwrap();

@@ -1,5 +1,4 @@
 //! Brokers in memory that keep the contract, and break it off when told to. All brokers of a cluster have the same records.
-#![allow(dead_code, reason = "each test program uses a part of it")]
 
 mod consume;
 mod partition;

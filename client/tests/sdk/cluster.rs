@@ -1,15 +1,14 @@
 //! Clients of a cluster whose partitions have their leaders on several brokers.
 
-mod fake;
-
 use std::time::Duration;
 
-use fake::{Fake, Fault};
 use futures::future::join_all;
 use headwater_client::{
     Client, Consumer, Delivery, Error, Position, Producer, ProducerConfig, ProducerRecord,
 };
 use tokio::time::timeout;
+
+use crate::fake::{self, Fake, Fault};
 
 const PARTITIONS: usize = 6;
 

@@ -1,11 +1,8 @@
 //! The consumer against a broker that ends streams, loses records and grows.
 
-mod fake;
-
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-use fake::Fake;
 use futures::{FutureExt as _, TryStreamExt};
 use headwater_client::{
     Client, Compression, Consumer, ConsumerBuilder, ConsumerRecord, Error, OnOutOfRange, Position,
@@ -13,6 +10,8 @@ use headwater_client::{
 };
 use tokio::time::timeout;
 use tonic::{Code, Status};
+
+use crate::fake::Fake;
 
 /// Appends batches of three records, `p/offset`, stamped with their offset as time.
 async fn fill(client: &Client, partition: u32, batches: u64) {

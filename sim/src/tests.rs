@@ -2,13 +2,12 @@
 
 use std::ops::ControlFlow;
 
-use headwater_sim::{bugs, run, seeds};
+use crate::bugs::BUGS;
+use crate::search::assert_all_found;
+use crate::{run, seeds};
 
 /// Seeds that a debug build runs within seconds.
 const SEEDS: u64 = 24;
-
-/// Within so many seeds every planted bug is found.
-const SEEDS_TO_FIND_MAX: u64 = 100;
 
 fn in_parallel(count: u64, work: impl Fn(u64) + Sync) {
     seeds::each(0..count, None, work, |_, ()| ControlFlow::Continue(()));
@@ -35,14 +34,5 @@ fn a_seed_gives_the_same_trace_to_the_byte() {
 
 #[test]
 fn every_planted_bug_is_found() {
-    in_parallel(bugs::BUGS.len() as u64, |number| {
-        let (name, bug) = bugs::BUGS[number as usize];
-        let found =
-            (1..=SEEDS_TO_FIND_MAX).find(|&seed| run(seed, Some(bug), false).failure.is_some());
-        let Some(seed) = found else {
-            panic!("{name} was not found");
-        };
-        // What is found is the bug: without it the seed is well.
-        assert_eq!(run(seed, None, false).failure, None, "seed {seed}");
-    });
+    assert_all_found(BUGS, |seed, bug| run(seed, bug, false).failure);
 }

@@ -4,8 +4,6 @@ mod adopt;
 mod groups;
 mod harness;
 mod hold;
-#[path = "../s3_server/mod.rs"]
-mod s3_server;
 mod source;
 mod unfinished;
 

@@ -1,0 +1,6 @@
+//! The client against brokers in memory.
+
+mod cluster;
+mod consumer;
+mod fake;
+mod producer;
