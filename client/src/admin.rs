@@ -4,9 +4,10 @@ mod groups;
 mod operations;
 mod partitions;
 
+use futures::future::select_all;
 use futures::{Stream, StreamExt};
 use headwater_proto::v1;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tonic::{Response, Status};
 
 pub use groups::ResetTo;
@@ -152,7 +153,9 @@ impl Admin {
     /// Who the cluster is, and the bounds that it sets.
     pub async fn cluster(&self) -> Result<GetClusterResponse, Error> {
         let request = self.any().unary(v1::GetClusterRequest {});
-        self.answer(self.any().cluster_service().get_cluster(request).await)
+        let answer = self.answer(self.any().cluster_service().get_cluster(request).await)?;
+        self.brokers.learn_id(&answer.cluster_id);
+        Ok(answer)
     }
 
     /// The brokers, by id.
@@ -166,24 +169,50 @@ impl Admin {
     /// Who leads what, for these topics or (empty) for all.
     pub async fn metadata(&self, topics: &[&str]) -> Result<Metadata, Error> {
         let metadata = self.metadata_of_any(topics).await?;
-        self.brokers.learn_id(&metadata.cluster_id);
         self.brokers.learn(&metadata.brokers);
         Ok(metadata)
     }
 
-    /// A broker that stands still answers nobody, and others know as much.
+    /// Asks the first connection, and other brokers too if it is slow or broken.
     async fn metadata_of_any(&self, topics: &[&str]) -> Result<Metadata, Error> {
         let others = self.brokers.others();
-        for transport in std::iter::once(self.any()).chain(&others) {
-            if others.is_empty() {
-                break;
+        let elsewhere = async {
+            sleep(limits::BROKER_SILENCE).await;
+            self.metadata_of_others(&others, topics).await
+        };
+        let answer = tokio::select! {
+            answer = metadata_by(self.any(), topics) => answer,
+            metadata = elsewhere, if !others.is_empty() => return Ok(metadata),
+        };
+        match answer {
+            Err(error) if error.is_transient() && !others.is_empty() => {
+                let elsewhere = self.metadata_of_others(&others, topics);
+                timeout(limits::LEADER_SILENCE, elsewhere)
+                    .await
+                    .or(Err(error))
             }
-            let answer = metadata_by(transport, topics);
-            if let Ok(Ok(metadata)) = timeout(limits::BROKER_SILENCE, answer).await {
-                return Ok(metadata);
-            }
+            answer => answer.inspect(|metadata| self.brokers.learn_id(&metadata.cluster_id)),
         }
-        metadata_by(self.any(), topics).await
+    }
+
+    /// Asks more and more of these brokers until one answers. Behind a forwarded port, their addresses may lead to
+    /// another cluster.
+    async fn metadata_of_others(&self, others: &[Transport], topics: &[&str]) -> Metadata {
+        let mut questions = Vec::new();
+        for (turn, transport) in (0..).zip(others) {
+            questions.push(Box::pin(async move {
+                sleep(limits::LEADER_PAUSE * turn).await;
+                loop {
+                    match metadata_by(transport, topics).await {
+                        Ok(metadata) if self.brokers.has_id(&metadata.cluster_id) => {
+                            return metadata;
+                        }
+                        _ => sleep(limits::BROKER_SILENCE).await,
+                    }
+                }
+            }));
+        }
+        select_all(questions).await.0
     }
 
     /// The same, again after every change, until dropped.

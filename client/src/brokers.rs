@@ -190,7 +190,12 @@ impl Brokers {
         leader.is_none_or(|address| !is_first || transport.leads_to(address))
     }
 
-    /// Takes notice of the cluster's id.
+    /// Whether this is the cluster's id.
+    pub(crate) fn has_id(&self, id: &str) -> bool {
+        self.inner.known.borrow().id == id
+    }
+
+    /// Takes notice of the cluster's id, as the first connection reports it.
     pub(crate) fn learn_id(&self, id: &str) {
         self.inner
             .known

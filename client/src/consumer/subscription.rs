@@ -119,7 +119,8 @@ impl Subscription {
                 .broker()
                 .is_none_or(|broker| broker.reason == "NOT_LEADER")
         };
-        self.is_lost = self.leader.is_some() && error.is_some_and(is_gone);
+        let may_move = self.leader.is_some() || self.settings.brokers.are_several();
+        self.is_lost = may_move && error.is_some_and(is_gone);
         if self.is_lost {
             pause = pause.min(limits::LEADER_PAUSE);
         }
@@ -302,8 +303,8 @@ async fn subscribe(
     let opening = transport.opening(transport.stream(SUBSCRIBE, request));
     // A leader that has gone without a word is not waited for longer than it takes to replace it.
     let answers = match leader {
-        None => opening.await?,
-        Some(_) => match timeout(limits::LEADER_SILENCE, opening).await {
+        None if !brokers.are_several() => opening.await?,
+        _ => match timeout(limits::LEADER_SILENCE, opening).await {
             Ok(opened) => opened?,
             Err(_elapsed) => return Err(transport.timeout()),
         },

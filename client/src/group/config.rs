@@ -119,8 +119,9 @@ impl GroupBuilder {
         let consumer = GroupConsumer { shared };
         let admin = self.client.admin();
         // Any of the brokers will know who coordinates the group, should this one go.
-        let (joined, _brokers) = tokio::join!(
+        let (joined, _cluster, _brokers) = tokio::join!(
             consumer.shared.wait(|member| member.joined()),
+            admin.cluster(),
             admin.brokers()
         );
         joined?;

@@ -162,7 +162,9 @@ impl Driver {
         let mut starved = Vec::new();
         for turn in 0..self.active.len() {
             let lane = self.active[turn];
-            let link = self.link_of(lane);
+            let Some(link) = self.link_of(lane) else {
+                continue;
+            };
             if self.links[link].is_idle() {
                 self.open(link, Duration::ZERO);
             }
@@ -236,15 +238,18 @@ impl Driver {
         }
     }
 
-    /// The link on which a lane sends: that to the leader of its partition. It stays the same while anything is
-    /// unanswered, or a new leader could get what comes later first.
-    fn link_of(&mut self, lane: usize) -> usize {
+    /// The link on which a lane sends: that to the leader of its partition. `None` while an earlier link owes answers, or
+    /// a new leader could get later batches first.
+    fn link_of(&mut self, lane: usize) -> Option<usize> {
         let leadership = Some(self.accumulator.leadership());
-        if self.routes[lane].leadership != leadership && !self.lanes[lane].is_waiting() {
+        if self.routes[lane].leadership != leadership {
             let link = self.link_to(self.accumulator.leader(lane));
+            if link != self.routes[lane].link && self.lanes[lane].is_waiting() {
+                return None;
+            }
             self.routes[lane] = Route { link, leadership };
         }
-        self.routes[lane].link
+        Some(self.routes[lane].link)
     }
 
     fn link_to(&mut self, leader: Leader) -> usize {
@@ -276,7 +281,8 @@ impl Driver {
         if self.identity_request.is_none() {
             let name = self.accumulator.config().name.clone().unwrap_or_default();
             let backoff = Backoff::new(&self.client);
-            let request = init_producer(self.brokers.any().clone(), name, backoff);
+            let leader = self.accumulator.leader(lane);
+            let request = init_producer(self.brokers.clone(), leader, name, backoff);
             self.identity_request = Some(Task::spawn(request));
         }
         false
@@ -381,6 +387,8 @@ impl Driver {
             Event::Shortcut => {
                 stream.has_shortcut = true;
                 stream.drain(Duration::ZERO);
+                // The silence so far may have been the leader's.
+                self.links[link].heard(BootTime::now());
             }
             Event::Ended(error) => {
                 tracing::info!(%error, "the produce stream has ended");

@@ -3,8 +3,8 @@
 use headwater_proto::v1;
 
 use crate::backoff::Backoff;
+use crate::brokers::{Brokers, Leader};
 use crate::error::Error;
-use crate::transport::Transport;
 
 /// Who a batch is from, apart from its sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,13 +37,16 @@ impl Granted {
 
 /// Asks for an identity until there is one, or an answer that will not change.
 pub(super) async fn init_producer(
-    transport: Transport,
+    brokers: Brokers,
+    mut leader: Leader,
     producer_name: String,
     mut backoff: Backoff,
 ) -> Result<Granted, Error> {
     let mut requests = 0;
     loop {
         requests += 1;
+        // Any broker will do. The leader comes first because it has just answered.
+        let transport = brokers.reach(leader.take().as_deref()).await;
         let request = v1::InitProducerRequest {
             producer_name: producer_name.clone(),
         };

@@ -373,6 +373,48 @@ async fn a_producer_without_a_leader_does_not_wait_for_a_frozen_broker() {
 }
 
 #[tokio::test]
+async fn a_consumer_without_a_leader_does_not_wait_for_a_frozen_broker() {
+    let [first, _second, third] = cluster().await;
+    third.lead([0, 3]);
+    stored(send(&producer(&third.client()), 0, 1).await).await;
+    let address = std::mem::take(&mut first.state().brokers[1]);
+    let consumer = patient_client(&first)
+        .consumer()
+        .topic("t", Position::Earliest);
+    let consumer = consumer.refresh_interval(Duration::from_secs(3600));
+    let mut consumer = consumer.build().await.expect("it is there");
+    first.freeze().await;
+    first.state().brokers[1] = address;
+    assert_eq!(read(&mut consumer, PARTITIONS).await, [["0"]; PARTITIONS]);
+}
+
+#[tokio::test]
+async fn a_producer_gets_its_id_while_the_first_broker_is_frozen() {
+    let [first, _second, third] = cluster().await;
+    let producer = producer(&patient_client(&first));
+    // The producer looks the topic up, and sends nothing.
+    let record = ProducerRecord::new("t", "").partition(PARTITIONS as u32);
+    assert!(producer.send(record).await.is_err());
+    first.freeze().await;
+    third.lead([0, 3]);
+    stored(send(&producer, 0, 1).await).await;
+    check(&third, 1);
+}
+
+#[tokio::test]
+async fn another_cluster_at_an_advertised_address_is_not_believed() {
+    let [first, _second, _third] = cluster().await;
+    let stranger = Fake::start(PARTITIONS).await;
+    stranger.state().cluster_id = "theirs".to_owned();
+    first.state().brokers[1] = stranger.address.to_string();
+    let admin = patient_client(&first).admin();
+    admin.metadata(&["t"]).await.expect("it knows");
+    first.freeze().await;
+    let metadata = admin.metadata(&["t"]).await.expect("the third answers");
+    assert_eq!(metadata.cluster_id, "ours");
+}
+
+#[tokio::test]
 async fn any_of_several_addresses_will_do() {
     let [mut first, second, _third] = cluster().await;
     let endpoint = format!("{},{}", first.address, second.address);

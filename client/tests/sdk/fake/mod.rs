@@ -51,6 +51,7 @@ pub(crate) struct Arrival {
 }
 
 pub(crate) struct State {
+    pub(crate) cluster_id: String,
     /// Addresses of the brokers; their ids count from 1.
     pub(crate) brokers: Vec<String>,
     /// Brokers that do not run.
@@ -139,6 +140,7 @@ impl Fake {
     /// With a topic `t` of so many partitions.
     pub(crate) async fn start(partitions: usize) -> Fake {
         let state = State {
+            cluster_id: "ours".to_owned(),
             brokers: Vec::new(),
             stopped: HashSet::new(),
             frozen: HashSet::new(),

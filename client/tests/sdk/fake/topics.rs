@@ -149,6 +149,7 @@ impl ClusterService for Cluster {
         let mut state = self.0.state();
         state.metadata_requests += 1;
         let mut metadata = v1::Metadata {
+            cluster_id: state.cluster_id.clone(),
             brokers: brokers(&state),
             ..v1::Metadata::default()
         };
@@ -189,6 +190,7 @@ impl ClusterService for Cluster {
         _request: Request<v1::GetClusterRequest>,
     ) -> Result<Response<v1::GetClusterResponse>, Status> {
         Ok(Response::new(v1::GetClusterResponse {
+            cluster_id: self.0.state().cluster_id.clone(),
             broker_id: self.1,
             ..v1::GetClusterResponse::default()
         }))
