@@ -124,6 +124,12 @@ impl Findings {
         }
     }
 
+    /// Forgets the findings of a fault that was repaired.
+    pub fn remove(&self, reason: FindingReason, subject: &str) {
+        let is_meant = |finding: &Finding| finding.reason == reason && finding.subject == subject;
+        self.0.lock().retain(|finding| !is_meant(finding));
+    }
+
     /// All of them.
     pub fn list(&self) -> Vec<Finding> {
         self.0.lock().clone()

@@ -133,6 +133,9 @@ pub const DEADLINE_MARGIN: Duration = Duration::from_millis(50);
 /// How long a client should wait before it connects again to a broker that stops.
 pub const DRAIN_RECONNECT: Duration = Duration::from_millis(500);
 
+/// How often a broker looks for replicas to repair.
+pub const REPAIR_INTERVAL: Duration = Duration::from_secs(1);
+
 /// What one answer to a follower's broker carries, over all partitions: at least one batch, however large.
 pub const REPLICATION_BYTES: usize = MIB as usize;
 /// Partitions that one such answer is about.

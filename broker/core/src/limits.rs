@@ -38,6 +38,8 @@ pub const MOVES_PER_COMMAND_MAX: usize = 10_000;
 pub const REPLICAS_CATCHING_UP_MAX: usize = GROUPS_TOPIC_PARTITIONS as usize;
 /// Ends of logs in one command: as many, each smaller. Who has more sends several.
 pub const LOG_ENDS_PER_COMMAND_MAX: usize = 10_000;
+/// Conditions of replicas in one command: as many, each smaller.
+pub const REPLICA_REPORTS_PER_COMMAND_MAX: usize = 10_000;
 /// Tier heads in the tombstones of all deleted topics, about 40 bytes each: what bounds the image
 /// while the tier is down and topics come and go.
 pub const TOMBSTONE_HEADS_MAX: usize = 1_000_000;
@@ -78,7 +80,7 @@ pub const PRODUCER_ID_BLOCK: u32 = 1_000;
 /// Producer ids that one command may allocate.
 pub const PRODUCER_ID_BLOCK_MAX: u32 = 1_000_000;
 /// Incarnations that a data directory keeps unconfirmed. One is added at each start and once a
-/// minute; a broker that cannot reach its metadata stops drawing new ones there.
+/// minute. Without a quorum the list fills in 17 hours, and then keeps its oldest and its newest half.
 pub const INCARNATIONS_MAX: usize = 1_024;
 
 /// Bytes of one encoded command: ten times a topic of [`TOPIC_PARTITIONS_MAX`] partitions with

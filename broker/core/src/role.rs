@@ -51,7 +51,10 @@ impl Role {
                 .map(|known| known.epoch)
                 .unwrap_or_default(),
         };
-        let is_live = |broker| image.broker(broker).is_some_and(|known| !known.fenced);
+        let is_live = |broker| {
+            let is_up = image.broker(broker).is_some_and(|known| !known.fenced);
+            is_up && !partition.offline.contains(&broker)
+        };
         let others = partition.replicas.iter().copied();
         let others = others.filter(|broker| *broker != own && !partition.isr.contains(broker));
         let in_sync = partition.isr.iter().copied();

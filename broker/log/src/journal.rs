@@ -132,6 +132,11 @@ impl Journal {
         Ok((journal, report))
     }
 
+    /// Whether [`Journal::open`] would report lost frames. Changes nothing.
+    pub fn has_lost_frames(disk: &dyn Disk) -> Result<bool, LogError> {
+        replay::has_lost_frames(disk, Path::new(JOURNAL_DIR))
+    }
+
     /// Makes what these jobs are about durable. Blocking. `false`: not all was done, and the jobs have to be run; the
     /// disk has no room for a journal, or it waits for a checkpoint, or too many segments do, or these are jobs for which
     /// [`SyncJob::journal_bytes`] is `None`. After an error nothing is known of what is durable.

@@ -183,6 +183,11 @@ impl LogView {
         view.read(from, view.end, bytes_max)
     }
 
+    /// Whether some records are known to be unreadable.
+    pub fn is_damaged(&self) -> bool {
+        !self.0.shared.damaged().is_empty()
+    }
+
     /// The last epoch that began; `None` if nothing was ever written.
     pub fn last_epoch(&self) -> Option<LeaderEpoch> {
         self.0.epochs.last()

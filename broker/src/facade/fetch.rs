@@ -12,6 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 pub use everywhere::ReadTerms;
 use futures::future::join_all;
+use headwater_core::metadata::Condition;
 use headwater_log::{LogError, ReadSlice};
 use headwater_record::{LeaderEpoch, Offset, StoredRecord};
 pub(super) use open::Openings;
@@ -196,9 +197,8 @@ impl Broker {
                 } else {
                     memory.keep(traffic.bytes);
                 }
-                let fetched: Vec<_> = reads.into_iter().map(|read| read.fetched).collect();
-                fetched.iter().for_each(|fetched| self.note_damage(fetched));
-                return (fetched, memory);
+                let fetched = reads.into_iter().map(|read| self.finish(read));
+                return (fetched.collect(), memory);
             }
             memory.release_cold();
             if unwatched.is_empty() {
@@ -229,6 +229,30 @@ impl Broker {
         };
         let begun = join_all(entries.into_iter().map(begin)).await;
         begun.into_iter().map(Read::begin).collect()
+    }
+
+    /// A reader is not told of a loss where another replica is about to take over: it might skip those records.
+    fn finish(&self, Read { entry, mut fetched }: Read) -> FetchedPartition {
+        self.note_damage(&fetched);
+        if let Some((FetchEntry { partition, .. }, _)) = entry
+            && let Err(BrokerError::Read {
+                source: LogError::DataLoss { .. },
+                ..
+            }) = fetched.result
+            && self.gives_way(&partition)
+        {
+            fetched.result = Err(partition.offline());
+        }
+        fetched
+    }
+
+    /// Whether this broker's replica is damaged, and another one leads or will.
+    fn gives_way(&self, partition: &PartitionRef) -> bool {
+        let Ok(published) = partition.published() else {
+            return true;
+        };
+        let (key, own) = (partition.handle.key, self.identity.broker_id);
+        published.view.is_damaged() && self.image().repair(key, own, Condition::Damaged).is_some()
     }
 
     /// Damage that is met in reading is a finding too.

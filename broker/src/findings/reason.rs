@@ -71,6 +71,9 @@ findings! {
     DataLoss "DATA_LOSS" Critical,
         "Records that were synced cannot be read any more.",
         "check the disk; consumers get DATA_LOSS for this range and can resume after it";
+    ReplicaRebuilt "REPLICA_REBUILT" Warning,
+        "A damaged replica was replaced by a copy of the leader's.",
+        "check the disk; restart the broker to clear this finding";
     DataLossPossible "DATA_LOSS_POSSIBLE" Warning,
         "Acknowledged records may be missing after a crash.",
         "use durability `fsync` to prevent this";

@@ -189,7 +189,7 @@ fn led(partition: &Partition, partition_index: i32) -> MetadataResponsePartition
         leader_epoch,
         replica_nodes: ids(&partition.replicas),
         isr_nodes: ids(&partition.isr),
-        offline_replicas: Vec::new(),
+        offline_replicas: ids(&partition.offline),
     }
 }
 
@@ -202,6 +202,7 @@ fn led_here(partition: &Partition, partition_index: i32) -> MetadataResponsePart
         leader_epoch: -1,
         replica_nodes: vec![DOOR],
         isr_nodes: vec![DOOR],
+        offline_replicas: Vec::new(),
         ..true_one
     }
 }

@@ -1,8 +1,11 @@
 //! The thread that makes this broker's partitions what the newest image says: opens, closes and configures them, tells
 //! them to lead or to follow, and removes the files of those that are gone. The metadata never waits for it.
 
+mod repair;
+
+use std::collections::HashSet;
 use std::sync::{Arc, mpsc};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
@@ -17,7 +20,9 @@ use tokio::sync::{oneshot, watch};
 use super::changes::Changes;
 use super::{Proposal, send};
 use crate::findings::{Finding, FindingReason, Findings, Severity};
-use crate::limits::{INDEX_INTERVAL_BYTES, PRODUCERS_PER_PARTITION_MAX, TRASH_FILES_PER_STEP};
+use crate::limits::{
+    INDEX_INTERVAL_BYTES, PRODUCERS_PER_PARTITION_MAX, REPAIR_INTERVAL, TRASH_FILES_PER_STEP,
+};
 use crate::metrics::Metrics;
 use crate::partition::message::{Message, Open, Tiered};
 use crate::partition::registry::Registry;
@@ -42,6 +47,8 @@ pub struct Reconciler {
     pub metrics: Metrics,
     /// What was carried out.
     pub image: Arc<Image>,
+    /// Replicas whose logs could not be opened.
+    pub unopened: HashSet<PartitionKey>,
 }
 
 /// What connects the reconciler with the metadata.
@@ -68,16 +75,20 @@ impl Reconciler {
     /// Carries out each newest image until there is no more news, and removes files in between.
     pub(super) fn run(mut self, link: &Link) {
         let mut has_trash = true;
+        let (mut repair_due, mut reported) = (Instant::now(), None);
         loop {
-            let wait = if has_trash {
-                Duration::ZERO
-            } else {
-                Duration::MAX
+            if Instant::now() >= repair_due {
+                has_trash |= self.repair(link, &mut reported);
+                repair_due = Instant::now() + REPAIR_INTERVAL;
+            }
+            let wait = match has_trash {
+                true => Duration::ZERO,
+                false => repair_due.saturating_duration_since(Instant::now()),
             };
             match link.news.recv_timeout(wait) {
                 Ok(()) => {}
                 Err(mpsc::RecvTimeoutError::Timeout) => {
-                    has_trash = self.empty_trash(link);
+                    has_trash = has_trash && self.empty_trash(link);
                     continue;
                 }
                 Err(mpsc::RecvTimeoutError::Disconnected) => return,
@@ -126,6 +137,9 @@ impl Reconciler {
             .await_confirmation(changes.unseen.iter().map(|topic| topic.0));
         self.metrics.topics.set(self.image.topics().count() as i64);
         self.metrics.partitions.set(self.registry.count() as i64);
+        self.metrics
+            .partitions_offline
+            .set(self.unopened.len() as i64);
         if changes.topology {
             let partitions = self.image.all_topics().flat_map(|topic| &topic.partitions);
             let led = partitions.filter(|partition| partition.leader == Some(self.own));
@@ -135,7 +149,7 @@ impl Reconciler {
     }
 
     /// Opens partitions on all shards at once.
-    fn open(&self, keys: &[PartitionKey], clean: bool) {
+    fn open(&mut self, keys: &[PartitionKey], clean: bool) {
         let opening: Vec<_> = keys
             .iter()
             .filter_map(|key| self.start_open(*key, clean))
@@ -225,10 +239,11 @@ impl Reconciler {
     }
 
     /// Closes those of the partitions that are here, and waits until nothing holds their files.
-    fn close(&self, keys: impl Iterator<Item = PartitionKey>) {
+    fn close(&mut self, keys: impl Iterator<Item = PartitionKey>) {
         let here = keys.filter(|&key| self.registry.remove(key));
         let closing: Vec<_> = here
             .map(|key| {
+                self.unopened.remove(&key);
                 let (done, closed) = oneshot::channel();
                 self.registry
                     .shard_of(key)
@@ -284,8 +299,8 @@ impl Reconciler {
         }
     }
 
-    fn offline(&self, topic: &str, key: PartitionKey, error: &LogError) {
-        self.metrics.partitions_offline.inc();
+    fn offline(&mut self, topic: &str, key: PartitionKey, error: &LogError) {
+        self.unopened.insert(key);
         let offline = Finding::new(
             FindingReason::PartitionOffline,
             format!("{topic}/{}", key.index),

@@ -61,8 +61,11 @@ impl Underway {
         self.commands.insert(Ticket(self.next), waiting);
     }
 
-    /// What the quorum is to be asked next.
+    /// What the quorum is to be asked next. A command whose caller has gone is dropped while no log has it: the
+    /// registration of a dead process would displace its successor.
     pub(super) fn proposals(&mut self) -> Vec<Input> {
+        self.commands
+            .retain(|_, waiting| waiting.state != State::Idle || !waiting.reply.is_closed());
         let idle = self
             .commands
             .iter_mut()
@@ -218,6 +221,15 @@ mod tests {
             answer.try_recv().unwrap().unwrap(),
             Applied::TopicDefaultsSet
         );
+    }
+
+    #[test]
+    fn a_command_whose_caller_has_gone_is_not_proposed_later() {
+        let mut underway = Underway::default();
+        let (ticket, answer) = asked(&mut underway);
+        assert!(underway.not_leader(ticket, None).is_none());
+        drop(answer);
+        assert!(underway.proposals().is_empty());
     }
 
     #[test]

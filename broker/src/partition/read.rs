@@ -72,10 +72,15 @@ impl Published {
 impl PartitionRef {
     /// What the partition shows, if this broker leads it.
     pub fn published(&self) -> Result<Arc<Published>, BrokerError> {
-        self.led().ok_or_else(|| BrokerError::PartitionOffline {
+        self.led().ok_or_else(|| self.offline())
+    }
+
+    /// The error for a partition that this broker cannot serve at present.
+    pub fn offline(&self) -> BrokerError {
+        BrokerError::PartitionOffline {
             topic: self.topic.to_string(),
             partition: self.partition,
-        })
+        }
     }
 
     /// What followers have may be behind what readers have seen.

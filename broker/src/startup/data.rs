@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod tests;
 
+use std::collections::HashSet;
 use std::io;
 use std::sync::{Arc, Weak};
 use std::time::Instant;
@@ -164,6 +165,7 @@ fn open_all(
     let guard_limits = settings.disk_guard.limits(space.total_bytes);
     let mut guard = DiskGuard::open(disk.clone(), guard_limits)?;
     guard.make_room()?;
+    identity.check_journal()?;
     let found = identity.opened().clone();
     let clock = Clock::start(found.last_wall_ms);
     let session = Session::endless();
@@ -262,11 +264,12 @@ fn open_all(
         findings: findings.clone(),
         metrics: metrics.clone(),
         image: Arc::default(),
+        unopened: HashSet::new(),
     };
     let started = Instant::now();
     reconciler.carry_out(image, found.clean);
     // A partition that could not be opened still needs to know that its mark may be lost.
-    if metrics.partitions_offline.get() == 0 {
+    if reconciler.unopened.is_empty() {
         marks.settle()?;
     }
     // Only now, with what was found acted upon, may it be forgotten.

@@ -230,6 +230,7 @@ impl Simulation {
             }
             Step::Reconcile => self.reconcile(broker),
             Step::Tick => {
+                self.repair(broker);
                 self.tick(broker);
                 self.later(id, 500, step);
             }
@@ -252,6 +253,7 @@ impl Simulation {
         }
         self.check.counts.starts += 1;
         let mut identity = broker.identify(id);
+        identity.check_journal().expect("the disk is well");
         let disk = Arc::new(broker.disk.clone());
         let quorum = match Format::of_disk(&*disk) {
             Some(_) => Quorum::open(disk, id),

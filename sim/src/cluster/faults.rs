@@ -38,6 +38,8 @@ pub(super) enum Fault {
     CutBetweenTwo,
     /// A disk took up to three seconds for a sync.
     DiskSlow,
+    /// A broker found one of its replicas damaged. The bytes stay readable for the checker.
+    ReplicaDamaged,
     /// The first records of a partition were deleted.
     RecordsDeleted,
     /// A topic was deleted. Another one comes in its place.
@@ -154,6 +156,7 @@ impl Simulation {
                 self.cut(other, victim, long_ms + 5_000);
             }
             Fault::DiskSlow => broker.slow_until_ms = now_ms + long_ms,
+            Fault::ReplicaDamaged => return self.damage_replica(victim),
             Fault::RecordsDeleted => return self.delete_records(victim),
             Fault::TopicDeleted => return self.delete_topic(victim),
             Fault::PowerLost | Fault::Killed | Fault::StoodStill => return false,

@@ -14,6 +14,7 @@ mod faults;
 mod member;
 mod network;
 mod recovery;
+mod repair;
 mod replication;
 mod round;
 mod simulation;

@@ -1,6 +1,7 @@
 //! What has to be there again by itself once nothing goes wrong any more.
 
 use headwater_core::ids::BrokerId;
+use headwater_core::metadata::Condition;
 use headwater_log::PartitionKey;
 
 use super::check::partitions;
@@ -45,6 +46,13 @@ impl Simulation {
         let end = self.check.committed(key).end;
         let storage = self.storage(id).ok_or("a broker is not there")?;
         let slot = storage.slots.get(&key).ok_or("a replica is not open")?;
+        let has_others = storage
+            .image
+            .partition(key)
+            .is_some_and(|it| it.replicas.len() > 1);
+        if slot.condition != Condition::Sound && has_others {
+            return Err(format!("{key:?} of {id} is not repaired"));
+        }
         let replica = &slot.replica;
         let ends = [replica.high_watermark(), replica.log().end(), slot.compared];
         match ends == [end; 3] {

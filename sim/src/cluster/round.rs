@@ -51,6 +51,11 @@ impl Rounds {
         self.cuts.remove(&key);
     }
 
+    /// Whether the disk is about no log's files at present.
+    pub(super) fn are_idle(&self) -> bool {
+        self.running.is_none() && self.marks.is_empty()
+    }
+
     pub(super) fn are_done(&self) -> bool {
         self.running.is_none() && self.next.is_empty() && self.unsynced.is_empty()
     }

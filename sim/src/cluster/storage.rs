@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerEpoch, BrokerId, PartitionIdx, TopicId};
-use headwater_core::metadata::{EffectiveConfig, Image, Topic};
+use headwater_core::metadata::{Condition, EffectiveConfig, Image, Topic};
 use headwater_core::replica::{Input, Replica, ReplicaConfig, Ticket};
 use headwater_core::role::Role;
 use headwater_log::{
@@ -50,6 +50,7 @@ pub(super) struct Slot {
     /// Everything below was compared with what is committed.
     pub(super) compared: Offset,
     pub(super) following: Following,
+    pub(super) condition: Condition,
     /// Who waits for answers.
     pub(super) appends: BTreeMap<Ticket, Produce>,
 }
@@ -252,6 +253,15 @@ impl Simulation {
         self.begin_role(id, key, role);
     }
 
+    /// Deletes a replica's files and opens an empty log in the same role.
+    pub(super) fn reopen_empty(&mut self, id: BrokerId, key: PartitionKey) {
+        let storage = self.storage(id).expect("it was opened");
+        let Slot { config, role, .. } = storage.slots.remove(&key).expect("it is open");
+        storage.rounds.forget(key);
+        storage.trash.delete_replica(key).expect("the disk is well");
+        self.open_partition(id, key, config, role);
+    }
+
     fn change_role(&mut self, id: BrokerId, key: PartitionKey, role: Role) {
         let storage = self.storage(id).expect("it was opened");
         let slot = storage.slots.get_mut(&key).expect("it is open");
@@ -317,6 +327,7 @@ impl Slot {
             config,
             role,
             following: Following::default(),
+            condition: Condition::Sound,
             appends: BTreeMap::new(),
         }
     }

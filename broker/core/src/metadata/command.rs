@@ -14,12 +14,13 @@ use super::in_sync::ChangeInSync;
 use super::log_ends::TellLogEnds;
 use super::moves::MoveReplicas;
 use super::parts::{Duty, TopicDefaults};
+use super::repair::ReportReplicas;
 use super::tier::CommitTierHeads;
 use super::topic_config::TopicConfig;
 
 /// The highest feature level that this program knows. Raised with each new kind of command, each
 /// change of a persisted format, and each change of what an old command does (placement included).
-pub const FEATURE_LEVEL: u32 = 5;
+pub const FEATURE_LEVEL: u32 = 6;
 /// The feature level of everything about the tier.
 pub const TIER_LEVEL: u32 = 2;
 /// The feature level of consumer groups, and of what several brokers have to know of each other.
@@ -28,6 +29,8 @@ pub const GROUPS_LEVEL: u32 = 3;
 pub const REPLICAS_LEVEL: u32 = 4;
 /// The feature level of what the operator needs for several brokers: disruption tokens, and racks set by command.
 pub const OPERATOR_LEVEL: u32 = 5;
+/// The feature level of offline replicas.
+pub const REPAIR_LEVEL: u32 = 6;
 
 /// A change of the metadata. Each is judged alone, and accepted or refused as a whole.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -136,6 +139,8 @@ pub enum Command {
         /// The broker.
         broker: BrokerId,
     },
+    /// The condition of some of a broker's replicas. Each goes offline or comes back if [`super::Image::repair`] says so.
+    ReportReplicas(ReportReplicas),
 }
 
 impl Command {
@@ -173,6 +178,7 @@ impl Command {
             Command::SetRack { .. }
             | Command::TakeDisruptionToken { .. }
             | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,
+            Command::ReportReplicas(_) => REPAIR_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)
             | Command::ConfirmIncarnation(_)
@@ -247,7 +253,7 @@ pub enum LostWrites {
     None,
     /// What was not synced: the host went down.
     Unsynced,
-    /// What was synced as well: a sync has failed.
+    /// What was synced as well: a sync has failed, or the journal is damaged.
     Any,
 }
 

@@ -12,7 +12,7 @@ mod tests;
 use std::path::Path;
 use std::sync::Arc;
 
-use headwater_log::Disk;
+use headwater_log::{Disk, Journal, LogError};
 
 use self::file::{FORMAT_VERSION, FileError, decode, encode};
 use super::command::LostWrites;
@@ -46,6 +46,8 @@ pub struct Opened {
     pub other_boot: bool,
     /// An earlier run could not sync, and why.
     pub poisoned: Option<String>,
+    /// The host went down, and synced frames of the journal cannot be read.
+    pub journal_damaged: bool,
     /// The wall clock when the identity was last written, in milliseconds since the epoch.
     pub last_wall_ms: Option<i64>,
 }
@@ -56,6 +58,10 @@ impl Opened {
         match self {
             Opened {
                 poisoned: Some(_), ..
+            }
+            | Opened {
+                journal_damaged: true,
+                ..
             } => LostWrites::Any,
             Opened {
                 other_boot: true,
@@ -124,6 +130,7 @@ impl Identity {
             clean: state.clean,
             other_boot: boot_id.is_empty() || state.boot_id != boot_id,
             poisoned,
+            journal_damaged: false,
             last_wall_ms: state.last_wall_ms,
         };
         Ok(Identity {
@@ -167,6 +174,7 @@ impl Identity {
             clean: false,
             other_boot: false,
             poisoned,
+            journal_damaged: false,
             last_wall_ms: None,
         };
         write(disk.as_ref(), &state)?;
@@ -177,6 +185,15 @@ impl Identity {
             opened,
             failed: false,
         })
+    }
+
+    /// Looks for lost frames in the journal if the host went down. Must come before the registration, which must come before
+    /// the journal is replayed: afterwards nothing shows that logs have become shorter.
+    pub fn check_journal(&mut self) -> Result<(), LogError> {
+        if self.opened.lost_writes() == LostWrites::Unsynced {
+            self.opened.journal_damaged = Journal::has_lost_frames(&*self.disk)?;
+        }
+        Ok(())
     }
 
     /// What opening found.
@@ -248,7 +265,6 @@ impl Identity {
     ///
     /// # Errors
     /// [`MetadataError::Failed`] once anything of the identity could not be written or synced, unless the disk was full.
-    /// [`Refused::LimitExceeded`] once [`INCARNATIONS_MAX`] are unconfirmed.
     pub fn begin_incarnation(
         &mut self,
         incarnation: IncarnationId,
@@ -256,12 +272,9 @@ impl Identity {
     ) -> Result<(), MetadataError> {
         let mut state = self.state.clone();
         if state.incarnations.len() >= INCARNATIONS_MAX {
-            let refused = Refused::LimitExceeded {
-                what: "incarnations that the metadata has not confirmed",
-                limit: INCARNATIONS_MAX as u64,
-                remedy: "bring the metadata quorum back",
-            };
-            return Err(refused.into());
+            // The metadata has one from just before the quorum was lost, or one of the newest. Were it the one that goes, the
+            // disk would count as rolled back, which is safe.
+            state.incarnations.remove(INCARNATIONS_MAX / 2);
         }
         state.incarnations.push(incarnation);
         state.last_wall_ms = Some(wall_ms);
@@ -273,7 +286,7 @@ impl Identity {
     /// fail later on would come to have too many. What opening found stays.
     ///
     /// # Errors
-    /// As [`Identity::begin_incarnation`], but for the limit.
+    /// As [`Identity::begin_incarnation`].
     pub fn registered(&mut self, incarnation: IncarnationId) -> Result<(), MetadataError> {
         let before = self.begun_before(incarnation);
         // After a start that went well there is that one alone, and it goes with the confirmation.

@@ -10,6 +10,7 @@ mod log_ends;
 mod moves;
 mod placement;
 mod producers;
+mod repair;
 mod restore;
 #[cfg(test)]
 mod tests;
@@ -118,6 +119,7 @@ impl Image {
             Command::UnfenceBroker(broker) => self.unfence_broker(*broker)?,
             Command::ChangeInSync(change) => Applied::InSync(self.change_in_sync(change)?),
             Command::TellLogEnds(told) => self.take_log_ends(told)?,
+            Command::ReportReplicas(report) => self.report_replicas(report)?,
             Command::MoveReplicas(moves) => self.move_replicas(moves)?,
             Command::LeadWithLoss { partition, broker } => {
                 self.lead_with_loss(*partition, *broker)?

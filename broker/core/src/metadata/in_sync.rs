@@ -69,4 +69,10 @@ pub enum InSyncRefused {
         /// Which.
         broker: BrokerId,
     },
+    /// A member's replica is offline.
+    #[error("the replica on broker {broker} is offline")]
+    Offline {
+        /// Which.
+        broker: BrokerId,
+    },
 }

@@ -20,6 +20,7 @@ mod moves;
 mod parts;
 mod racks;
 mod refused;
+mod repair;
 #[cfg(test)]
 pub(crate) mod testing;
 mod tier;
@@ -49,6 +50,7 @@ pub use parts::{
 };
 pub(crate) use racks::Racks;
 pub use refused::Refused;
+pub use repair::{Condition, Repair, ReportReplicas};
 pub use tier::{
     CommitTierHeads, JudgedHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRefused,
 };

@@ -150,6 +150,9 @@ pub struct Partition {
     /// Left the in-sync set while nothing could be committed without them, by id: each has all that is
     /// committed, and may lead if no in-sync replica is live.
     pub eligible: Vec<BrokerId>,
+    /// Replicas whose logs are damaged or cannot be opened, by id. They cannot be in sync until their brokers bring them
+    /// back.
+    pub offline: Vec<BrokerId>,
     /// Had all that is committed until their disks may have lost some of it. If nobody has all of it any more, the one
     /// whose log reaches furthest leads, once all have told, and all others that are live: `None` until a broker has, after
     /// each of its starts.

@@ -9,6 +9,7 @@ mod image;
 mod in_sync;
 mod log_ends;
 mod moves;
+mod repair;
 #[cfg(test)]
 mod tests;
 mod tier;

@@ -72,7 +72,9 @@ impl Quorum {
             follower.next = follower.next.max(has + 1);
             follower.installing_since_ms = None;
         } else if follower.installing_since_ms.is_none() {
-            follower.next = has.max(follower.has) + 1;
+            // Also below what it has confirmed: its disk may be an old copy.
+            follower.has = follower.has.min(has);
+            follower.next = has + 1;
         }
     }
 

@@ -148,3 +148,14 @@ fn a_slow_broker_gets_the_image_once_the_entries_are_gone() {
     cluster.check_recovered();
     assert!(cluster.start(3) > 50, "it began anew behind what it lacked");
 }
+
+#[test]
+fn a_follower_on_an_old_copy_of_its_disk_catches_up() {
+    let mut cluster = Cluster::new(6, 3);
+    cluster.run(3_000, Faults::NONE);
+    let copy = cluster.copy_disk(3);
+    cluster.run(2_000, Faults::NONE);
+    cluster.roll_back(3, copy);
+    cluster.run(5_000, Faults::NONE);
+    cluster.check_recovered();
+}

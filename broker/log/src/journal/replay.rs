@@ -49,21 +49,7 @@ pub(super) fn replay(
     let done = Path::new(DONE_DIR);
     let mut report = JournalReport::default();
     remove_all(disk, done)?;
-    let mut journals: BTreeMap<String, Vec<Block>> = BTreeMap::new();
-    for name in list(disk, dir)? {
-        // `shard-<n>-<block>`; whatever else there is goes as well.
-        let Some((journal, _)) = name.rsplit_once('-') else {
-            continue;
-        };
-        let path = dir.join(&name);
-        let file = disk
-            .open(&path, false)
-            .map_err(LogError::io("open", &path))?;
-        journals
-            .entry(journal.to_owned())
-            .or_default()
-            .push((path, file));
-    }
+    let journals = journals(disk, dir)?;
     if journals.is_empty() {
         return Ok(report);
     }
@@ -86,6 +72,55 @@ pub(super) fn replay(
     Ok(report)
 }
 
+/// Whether [`replay`] would miss frames. Changes nothing.
+pub(super) fn has_lost_frames(disk: &dyn Disk, dir: &Path) -> Result<bool, LogError> {
+    for blocks in journals(disk, dir)?.values() {
+        if needed_frames(blocks)?.1 > 0 {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The blocks of each journal in `dir`.
+fn journals(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<String, Vec<Block>>, LogError> {
+    let mut journals: BTreeMap<String, Vec<Block>> = BTreeMap::new();
+    for name in list(disk, dir)? {
+        // `shard-<n>-<block>`; whatever else there is goes as well.
+        let Some((journal, _)) = name.rsplit_once('-') else {
+            continue;
+        };
+        let path = dir.join(&name);
+        let file = disk
+            .open(&path, false)
+            .map_err(LogError::io("open", &path))?;
+        journals
+            .entry(journal.to_owned())
+            .or_default()
+            .push((path, file));
+    }
+    Ok(journals)
+}
+
+/// The readable frames of a journal that are still needed, in order, and how many more are needed.
+fn needed_frames(blocks: &[Block]) -> Result<(Vec<Found>, u64), LogError> {
+    let mut found = Vec::new();
+    if let Some(salt) = salt(blocks)? {
+        for (block, (path, file)) in blocks.iter().enumerate() {
+            found.extend(frames(path, &**file, block, salt)?);
+        }
+    }
+    let live_from = found.iter().map(|frame| frame.head.live_from).max();
+    let live_from = live_from.unwrap_or_default();
+    found.retain(|frame| frame.head.number >= live_from);
+    found.sort_by_key(|frame| frame.head.number);
+    let needed = found
+        .last()
+        .map_or(0, |last| last.head.number + 1 - live_from);
+    let lost = needed.saturating_sub(found.len() as u64);
+    Ok((found, lost))
+}
+
 struct Replay<'a> {
     disk: &'a dyn Disk,
     report: &'a mut JournalReport,
@@ -97,21 +132,8 @@ struct Replay<'a> {
 
 impl Replay<'_> {
     fn journal(&mut self, blocks: &[Block]) -> Result<(), LogError> {
-        let Some(salt) = salt(blocks)? else {
-            return Ok(());
-        };
-        let mut found = Vec::new();
-        for (block, (path, file)) in blocks.iter().enumerate() {
-            found.extend(frames(path, &**file, block, salt)?);
-        }
-        let live_from = found.iter().map(|frame| frame.head.live_from).max();
-        let live_from = live_from.unwrap_or_default();
-        found.retain(|frame| frame.head.number >= live_from);
-        found.sort_by_key(|frame| frame.head.number);
-        if let Some(last) = found.last() {
-            let needed = last.head.number + 1 - live_from;
-            self.report.frames_lost += needed.saturating_sub(found.len() as u64);
-        }
+        let (found, lost) = needed_frames(blocks)?;
+        self.report.frames_lost += lost;
         let mut forgotten: HashMap<PartitionKey, u64> = HashMap::new();
         for frame in &found {
             let number = frame.head.number;

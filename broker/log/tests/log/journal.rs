@@ -296,7 +296,9 @@ fn a_frame_that_is_damaged_is_missed_and_costs_what_it_alone_held() {
         .filter(|at| bytes.get(at + 4..at + 7) == Some(b"HWJ"))
         .collect();
     assert_eq!(frames.len(), 5);
+    assert!(!Journal::has_lost_frames(&disk).unwrap());
     disk.corrupt(path, frames[1] as u64 + 100, 3);
+    assert!(Journal::has_lost_frames(&disk).unwrap());
     let bench = Bench::on(disk);
     assert_eq!((bench.replayed.frames, bench.replayed.frames_lost), (4, 1));
     for index in 0..PARTITIONS {

@@ -212,6 +212,7 @@ impl Node {
         let shards = (0..SHARDS).map(|index| shard::start(index, env.clone()).unwrap());
         let registry = Arc::new(Registry::new(shards.collect(), marks));
         let reconciler = Reconciler {
+            unopened: Default::default(),
             own: id,
             defaults: EffectiveConfig::default(),
             background_sync_ms: 10_000,

@@ -137,19 +137,16 @@ fn incarnations_are_kept_until_one_is_confirmed() {
 }
 
 #[test]
-fn the_number_of_unconfirmed_incarnations_is_bounded() {
+fn a_broker_starts_however_long_the_quorum_was_lost() {
     let disk = SimDisk::new(1);
     let mut identity = running(&disk);
-    for number in 1..INCARNATIONS_MAX as u128 {
-        identity.begin_incarnation(id(1 + number), 0).unwrap();
+    for number in 2..INCARNATIONS_MAX as u128 + 10 {
+        identity.begin_incarnation(id(number), 0).unwrap();
     }
-    let error = identity
-        .begin_incarnation(id(9_999), 0)
-        .unwrap_err()
-        .to_string();
-    let expected = "incarnations that the metadata has not confirmed are limited to 1024; bring \
-                    the metadata quorum back";
-    assert_eq!(error, expected);
+    let mut identity = open(&disk);
+    identity.begin_incarnation(id(9_999), 0).unwrap();
+    assert_eq!(identity.incarnations()[..2], [id(1), id(2)]);
+    assert_eq!(identity.incarnations().last(), Some(&id(9_999)));
     assert_eq!(open(&disk).incarnations().len(), INCARNATIONS_MAX);
     let len = disk.read(Path::new(FILE)).unwrap().len();
     assert!(len < IDENTITY_BYTES_MAX, "{len}");

@@ -230,6 +230,8 @@ impl Partition {
     fn lead_by(&mut self, leader: Option<BrokerId>) -> bool {
         let is_other = leader != self.leader;
         self.leader = leader;
+        // An offline replica leads only as a last resort, after which no better copy exists.
+        self.offline.retain(|id| Some(*id) != leader);
         self.leader_epoch.0 += u32::from(is_other);
         is_other
     }

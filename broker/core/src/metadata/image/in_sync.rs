@@ -67,6 +67,9 @@ impl Image {
             if known.is_none_or(|known| known.fenced || known.epoch != member.epoch) {
                 return Err(InSyncRefused::NotLive { broker });
             }
+            if partition.offline.contains(&broker) {
+                return Err(InSyncRefused::Offline { broker });
+            }
         }
         Ok(())
     }

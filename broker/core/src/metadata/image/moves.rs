@@ -213,6 +213,7 @@ impl Partition {
         left.retain(|id| !self.replicas.contains(id));
         self.isr.retain(|id| !left.contains(id));
         self.eligible.retain(|id| !left.contains(id));
+        self.offline.retain(|id| !left.contains(id));
         self.last_known.retain(|id, _| !left.contains(id));
         self.lead_by_preferred(live);
         self.elect(live, rule);

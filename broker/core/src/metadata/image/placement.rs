@@ -86,6 +86,7 @@ impl Image {
                 leader_epoch: self.first_leader_epoch,
                 isr,
                 eligible: Vec::new(),
+                offline: Vec::new(),
                 last_known: BTreeMap::new(),
                 loss_epoch: LeaderEpoch::default(),
                 epoch: 0,

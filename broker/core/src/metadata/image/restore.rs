@@ -75,6 +75,7 @@ impl Image {
             partition.leader = None;
             partition.isr.clear();
             partition.eligible.clear();
+            partition.offline.clear();
             partition.last_known.clear();
         }
         self.revision = self.revision.max(topic.revision);
@@ -125,6 +126,7 @@ fn orphan(topic: &mut Topic) {
             leader_epoch,
             isr,
             eligible,
+            offline,
             last_known,
             loss_epoch,
             epoch,
@@ -136,6 +138,7 @@ fn orphan(topic: &mut Topic) {
         leader_epoch.0 += 1;
         isr.clear();
         eligible.clear();
+        offline.clear();
         last_known.clear();
         *loss_epoch = LeaderEpoch::default();
         *epoch += 1;

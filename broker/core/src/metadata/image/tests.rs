@@ -8,6 +8,7 @@ mod groups;
 mod moves;
 mod placement;
 mod producers;
+mod repair;
 mod restore;
 mod tier;
 

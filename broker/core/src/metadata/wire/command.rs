@@ -10,6 +10,7 @@ use super::duty::{
 use super::in_sync::{ChangeInSyncMessage, PeerMessage};
 use super::log_ends::TellLogEndsMessage;
 use super::moves::{LeadWithLossMessage, MoveReplicasMessage};
+use super::repair::ReportReplicasMessage;
 use super::tier::CommitTierHeadsMessage;
 use super::topic::TopicDefaultsMessage;
 use super::{ConfigMessage, WireError, id, malformed, producer_name, topic_name};
@@ -26,7 +27,7 @@ struct Envelope {
     feature_level: u32,
     #[prost(
         oneof = "Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28"
     )]
     body: Option<Body>,
 }
@@ -85,6 +86,8 @@ enum Body {
     TakeDisruptionToken(TokenMessage),
     #[prost(message, tag = "27")]
     ReturnDisruptionToken(BrokerIdMessage),
+    #[prost(message, tag = "28")]
+    ReportReplicas(ReportReplicasMessage),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -295,6 +298,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         Command::UnfenceBroker(broker) => Body::UnfenceBroker(broker.into()),
         Command::ChangeInSync(change) => Body::ChangeInSync(change.into()),
         Command::TellLogEnds(told) => Body::TellLogEnds(told.into()),
+        Command::ReportReplicas(report) => Body::ReportReplicas(report.into()),
         Command::RetireBroker { broker } => {
             Body::RetireBroker(BrokerIdMessage { broker: broker.0 })
         }
@@ -431,6 +435,7 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         Body::UnfenceBroker(broker) => Command::UnfenceBroker(broker.read()),
         Body::ChangeInSync(change) => Command::ChangeInSync(change.read()?),
         Body::TellLogEnds(told) => Command::TellLogEnds(told.read()?),
+        Body::ReportReplicas(report) => Command::ReportReplicas(report.read()?),
         Body::RetireBroker(retire) => Command::RetireBroker {
             broker: BrokerId(retire.broker),
         },

@@ -19,6 +19,7 @@ use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
 use crate::metadata::log_ends::TellLogEnds;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::parts::{Duty, LogEnd, TopicDefaults};
+use crate::metadata::repair::{Condition, ReportReplicas};
 use crate::metadata::testing::{
     CLUSTER, LEVEL_1, LEVEL_2, LEVEL_3, allocate, bytes_of, cluster, create, form, incarnation,
     init_producer, level_1, level_2, registration, topic_defaults, topic_id,
@@ -122,6 +123,12 @@ fn log_end() -> impl Strategy<Value = (PartitionKey, LogEnd)> {
     )
 }
 
+fn condition() -> impl Strategy<Value = (PartitionKey, Condition)> {
+    let conditions = [Condition::Sound, Condition::Damaged, Condition::Unopened];
+    (log_end(), proptest::sample::select(conditions.to_vec()))
+        .prop_map(|((key, _), condition)| (key, condition))
+}
+
 fn lost_writes() -> impl Strategy<Value = LostWrites> {
     prop_oneof![
         Just(LostWrites::None),
@@ -160,6 +167,12 @@ fn command() -> impl Strategy<Value = Command> {
             |(broker, epoch, ends)| Command::TellLogEnds(TellLogEnds {
                 broker: peer(broker, epoch),
                 ends,
+            })
+        ),
+        6 => (1..4_u32, 1..20_u64, proptest::collection::vec(condition(), 0..8)).prop_map(
+            |(broker, epoch, conditions)| Command::ReportReplicas(ReportReplicas {
+                broker: peer(broker, epoch),
+                conditions,
             })
         ),
         2 => (1..4_u128, 1..9_u128, 1..9_u128, addresses(), lost_writes()).prop_map(
@@ -283,14 +296,14 @@ struct LaterEnvelope {
 #[test]
 fn a_command_of_a_higher_feature_level_is_never_skipped() {
     let later = LaterEnvelope {
-        feature_level: 6,
+        feature_level: 7,
         body: vec![1],
     }
     .encode_to_vec();
     let newer = WireError::Newer {
         what: "feature level",
-        found: 6,
-        known: 5,
+        found: 7,
+        known: 6,
     };
     assert_eq!(decode_command(&later), Err(newer));
 }

@@ -54,6 +54,8 @@ struct PartitionMessage {
     loss_epoch: u32,
     #[prost(uint32, repeated, tag = "10")]
     moving_to: Vec<u32>,
+    #[prost(uint32, repeated, tag = "11")]
+    offline: Vec<u32>,
 }
 
 /// A replica that may have lost records; no end until its broker has told it.
@@ -142,6 +144,7 @@ impl From<&Partition> for PartitionMessage {
             tier: partition.tier.as_ref().map(Into::into),
             loss_epoch: partition.loss_epoch.0,
             eligible: numbers(&partition.eligible),
+            offline: numbers(&partition.offline),
             last_known: partition
                 .last_known
                 .iter()
@@ -213,6 +216,7 @@ impl PartitionMessage {
             leader_epoch: LeaderEpoch(self.leader_epoch),
             isr: ids(self.isr),
             eligible: ids(self.eligible),
+            offline: ids(self.offline),
             last_known: self
                 .last_known
                 .into_iter()
@@ -228,6 +232,7 @@ impl PartitionMessage {
             .isr
             .iter()
             .chain(&partition.eligible)
+            .chain(&partition.offline)
             .chain(&partition.leader)
             .chain(partition.last_known.keys())
             .all(of_replicas);

@@ -225,6 +225,16 @@ impl Cluster {
         };
     }
 
+    pub(super) fn copy_disk(&self, broker: u32) -> SimDisk {
+        self.nodes[&broker].disk.snapshot()
+    }
+
+    /// Restarts a broker on an earlier copy of its disk.
+    pub(super) fn roll_back(&mut self, broker: u32, disk: SimDisk) {
+        let node = self.nodes.get_mut(&broker).unwrap();
+        (node.disk, node.quorum) = (disk, None);
+    }
+
     /// Lets time pass.
     pub(super) fn run(&mut self, ms: u64, faults: Faults) {
         let end_ms = self.now_ms + ms;

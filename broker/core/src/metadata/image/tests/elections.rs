@@ -11,7 +11,7 @@ use crate::metadata::parts::LogEnd;
 use crate::metadata::testing::peer;
 use crate::metadata::topic_config::Durability;
 
-const KEY: headwater_log::PartitionKey = headwater_log::PartitionKey {
+pub(super) const KEY: headwater_log::PartitionKey = headwater_log::PartitionKey {
     topic: topic_id(1).0,
     index: 0,
 };

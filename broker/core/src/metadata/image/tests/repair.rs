@@ -1,0 +1,107 @@
+//! Damaged replicas give way to sound ones, and never to nothing.
+
+use super::elections::{KEY, fence, in_sync, judge, restart, state, three, unfence};
+use super::*;
+use crate::metadata::command::LostWrites;
+use crate::metadata::in_sync::InSyncRefused;
+use crate::metadata::repair::Condition::{self, Damaged, Sound, Unopened};
+use crate::metadata::repair::{Repair, ReportReplicas};
+use crate::metadata::testing::peer;
+
+fn command(image: &Image, broker: u32, condition: Condition) -> Command {
+    Command::ReportReplicas(ReportReplicas {
+        broker: peer(image, broker),
+        conditions: vec![(KEY, condition)],
+    })
+}
+
+/// Whether the report changed anything.
+fn report(image: &mut Image, broker: u32, condition: Condition) -> bool {
+    let applied = image.apply(&command(image, broker, condition));
+    applied.unwrap() == Applied::OfflineReplicasChanged
+}
+
+fn join(image: &mut Image, leader: u32, followers: &[u32]) -> Result<(), InSyncRefused> {
+    let members: Vec<_> = followers.iter().map(|id| peer(image, *id)).collect();
+    let change = in_sync(image, leader, &members);
+    judge(image, leader, change)
+}
+
+fn next(image: &Image, broker: u32, condition: Condition) -> Option<Repair> {
+    image.repair(KEY, BrokerId(broker), condition)
+}
+
+#[test]
+fn a_damaged_leader_gives_way_and_returns_under_a_new_epoch() {
+    let mut image = three();
+    assert!(report(&mut image, 1, Damaged));
+    assert_eq!(
+        state(&image),
+        "led by 2 under 1, in sync [2, 3], eligible []"
+    );
+    assert_eq!(next(&image, 1, Damaged), Some(Repair::Discard));
+    let broker = BrokerId(1);
+    assert_eq!(
+        join(&mut image, 2, &[1, 3]),
+        Err(InSyncRefused::Offline { broker })
+    );
+    assert!(report(&mut image, 1, Sound));
+    assert_eq!(
+        state(&image),
+        "led by 2 under 2, in sync [2, 3], eligible []"
+    );
+    assert_eq!(join(&mut image, 2, &[1, 3]), Ok(()));
+    assert!(!report(&mut image, 1, Sound));
+}
+
+#[test]
+fn a_damaged_replica_is_kept_until_two_others_are_in_sync() {
+    let mut image = three();
+    fence(&mut image, 3);
+    assert!(!report(&mut image, 1, Damaged), "writes need it");
+    unfence(&mut image, 3);
+    assert!(
+        report(&mut image, 1, Damaged),
+        "3 may need the damaged range"
+    );
+    assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible []");
+    assert_eq!(next(&image, 1, Damaged), None);
+    fence(&mut image, 3);
+    assert_eq!(next(&image, 1, Damaged), Some(Repair::BringOnline));
+    unfence(&mut image, 3);
+    join(&mut image, 2, &[3]).unwrap();
+    assert_eq!(next(&image, 1, Damaged), Some(Repair::Discard));
+}
+
+#[test]
+fn damaged_replicas_go_offline_one_at_a_time() {
+    let mut image = three();
+    assert!(report(&mut image, 1, Damaged));
+    assert!(!report(&mut image, 2, Damaged));
+}
+
+#[test]
+fn a_log_that_does_not_open_gives_way_to_any_complete_one_and_is_never_discarded() {
+    let mut image = three();
+    fence(&mut image, 3);
+    fence(&mut image, 2);
+    assert_eq!(state(&image), "led by 1 under 0, in sync [1], eligible [2]");
+    assert!(!report(&mut image, 1, Unopened), "nobody could take over");
+    unfence(&mut image, 2);
+    assert!(report(&mut image, 1, Unopened));
+    assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible []");
+    unfence(&mut image, 3);
+    join(&mut image, 2, &[3]).unwrap();
+    assert_eq!(next(&image, 1, Unopened), None);
+}
+
+#[test]
+fn the_report_of_an_earlier_process_is_refused() {
+    let mut image = three();
+    let late = command(&image, 1, Damaged);
+    restart(&mut image, 1, LostWrites::None);
+    assert!(matches!(
+        image.apply(&late),
+        Err(Refused::BrokerEpochStale { .. })
+    ));
+}
