@@ -1,5 +1,4 @@
-//! Who asks, and whether they may. Every call of the facade names its principal and asks the
-//! authoriser; today everybody may do everything.
+//! Who asks, and whether they may. The shipped programs allow everything.
 
 use std::fmt;
 
@@ -90,6 +89,30 @@ pub enum Resource<'a> {
     Producer(&'a ProducerName),
     /// A consumer group.
     Group(&'a GroupKey),
+}
+
+/// A [`Resource`] without its name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ResourceKind {
+    /// The cluster.
+    Cluster,
+    /// A topic.
+    Topic,
+    /// A named producer.
+    Producer,
+    /// A consumer group.
+    Group,
+}
+
+impl From<Resource<'_>> for ResourceKind {
+    fn from(resource: Resource<'_>) -> ResourceKind {
+        match resource {
+            Resource::Cluster => ResourceKind::Cluster,
+            Resource::Topic(_) => ResourceKind::Topic,
+            Resource::Producer(_) => ResourceKind::Producer,
+            Resource::Group(_) => ResourceKind::Group,
+        }
+    }
 }
 
 impl fmt::Display for Resource<'_> {

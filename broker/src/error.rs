@@ -14,6 +14,8 @@ use headwater_record::{LeaderEpoch, Offset, RecordError};
 use headwater_tier::TierError;
 use uuid::Uuid;
 
+use crate::auth::ResourceKind;
+
 /// Why a request, or one entry of it, was refused.
 #[derive(Debug, thiserror::Error)]
 pub enum BrokerError {
@@ -216,6 +218,8 @@ pub enum BrokerError {
         principal: String,
         /// What.
         action: &'static str,
+        /// On what kind of thing.
+        kind: ResourceKind,
         /// On what.
         resource: String,
     },

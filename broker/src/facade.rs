@@ -1,7 +1,7 @@
 //! What a broker does, in its own words: the one place that all listeners call.
 //!
-//! Every call names its principal, asks the authoriser, and takes its share of the memory before it holds bytes. Offsets,
-//! order and durability are decided behind it, in `headwater-core`.
+//! A call names its principal and asks the authoriser, or takes a [`Route`] that such a call gave out. It takes its share of
+//! the memory before it holds bytes. Offsets, order and durability are decided behind it, in `headwater-core`.
 
 mod admin;
 mod fetch;
@@ -144,8 +144,15 @@ impl Broker {
         Err(BrokerError::Denied {
             principal: principal.to_string(),
             action: action.verb(),
+            kind: resource.into(),
             resource: resource.to_string(),
         })
+    }
+
+    /// Whether something is shown to a principal. Lists leave out what is not.
+    pub fn may_describe(&self, principal: &Principal, resource: Resource<'_>) -> bool {
+        self.authorizer
+            .allows(principal, Action::Describe, resource)
     }
 
     /// A topic that exists and may be used.

@@ -39,7 +39,7 @@ pub mod tier;
 
 use std::future::Future;
 
-pub use startup::{Running, start};
+pub use startup::{Running, start, start_with_authorizer};
 
 use crate::config::Settings;
 

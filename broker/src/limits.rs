@@ -302,7 +302,10 @@ pub const KAFKA_FREE_BYTES: usize = 16 << 10;
 /// connections a minute earlier.
 pub const KAFKA_IDLE_MAX: Duration = Duration::from_secs(600);
 
-/// How long the next bytes of a request that has begun may take: it holds memory that others need.
+/// Partitions of a Kafka client's request whose offsets are looked up side by side: each may wait for the tier.
+pub const KAFKA_LOOKUPS_AT_ONCE: usize = 256;
+
+/// How long the rest of a request may take once it has its memory, which others need. Clients give up after as long.
 pub const KAFKA_STALL_MAX: Duration = Duration::from_secs(30);
 
 /// Answers that wait for those before them on a Kafka client's connection. The broker reads no further until some are

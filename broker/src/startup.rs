@@ -6,6 +6,7 @@ mod directory;
 mod findings;
 mod form;
 mod join;
+mod listen;
 mod registration;
 mod replicas;
 mod running;
@@ -16,6 +17,7 @@ use futures::future::BoxFuture;
 
 pub use self::running::Running;
 use self::stages::Listening;
+use crate::auth::{AllowAll, Authorizer};
 use crate::config::Settings;
 
 /// Opens the data directory, recovers every partition, and serves.
@@ -26,13 +28,21 @@ use crate::config::Settings;
 /// # Errors
 /// When the data directory is in use, damaged, or unformed with nobody to say what to form, or an
 /// address cannot be listened on.
-// Boxed, or the whole start would be compiled once more in each program that calls it.
 pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<Running>> {
+    start_with_authorizer(settings, Box::new(AllowAll))
+}
+
+/// As [`start`], for a program that decides who may do what.
+// Boxed, or the whole start would be compiled once more in each program that calls it.
+pub fn start_with_authorizer(
+    settings: Settings,
+    authorizer: Box<dyn Authorizer>,
+) -> BoxFuture<'static, anyhow::Result<Running>> {
     Box::pin(async {
         let listening = Listening::begin(settings)?;
         let identified = listening.identify().await?;
         let formed = identified.form().await?;
         let opened = formed.open().await?;
-        opened.serve().await
+        opened.serve(authorizer).await
     })
 }

@@ -59,6 +59,11 @@ impl Epochs {
         Some((*known, epoch_end))
     }
 
+    /// Where the first one began.
+    pub(crate) fn start(&self) -> Option<Offset> {
+        self.entries.first().map(|&(_, start)| start)
+    }
+
     /// Whether any began at or above `offset`.
     pub(crate) fn any_from(&self, offset: Offset) -> bool {
         self.entries

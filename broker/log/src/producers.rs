@@ -42,6 +42,8 @@ pub enum ProducerCheck {
     Unknown {
         /// It may have known it: producers with that id or a later one have expired here.
         may_have_expired: bool,
+        /// It could be added without evicting a producer that was active recently.
+        has_room: bool,
     },
     /// A new producer, and none of those known has been idle long enough to give way.
     TooManyProducers {
@@ -190,18 +192,18 @@ impl Producers {
         producers_max: usize,
         wall_ms: i64,
     ) -> ProducerCheck {
-        if identity.base_sequence != 0 {
-            return ProducerCheck::Unknown {
-                may_have_expired: Some(identity.id) <= self.expired_id_max,
-            };
-        }
         let expires = |producer: &Producer| {
             wall_ms.saturating_sub(producer.idle_since_ms()) >= PRODUCER_IDLE_MS_MIN
         };
-        if self.by_id.len() < producers_max || self.by_id.values().any(expires) {
-            return ProducerCheck::Fresh;
+        let has_room = self.by_id.len() < producers_max || self.by_id.values().any(expires);
+        match identity.base_sequence {
+            0 if has_room => ProducerCheck::Fresh,
+            0 => ProducerCheck::TooManyProducers { max: producers_max },
+            _ => ProducerCheck::Unknown {
+                may_have_expired: Some(identity.id) <= self.expired_id_max,
+                has_room,
+            },
         }
-        ProducerCheck::TooManyProducers { max: producers_max }
     }
 
     /// Takes a batch in that stands in the log. A batch of the log is a fact: whatever it is, it becomes the state.

@@ -194,11 +194,14 @@ impl LogView {
     }
 
     /// The largest epoch at or below `epoch`, and the offset at which its records end: what a reader that knows another
-    /// history compares its place with. `None` if all epochs are later, or `epoch` is later than all.
+    /// history compares its place with. `None` if all epochs are later.
     pub fn epoch_end(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
-        let epochs = &self.0.epochs;
-        let is_known = epochs.last().is_some_and(|last| epoch <= last);
-        epochs.end_of(epoch, self.0.end).filter(|_| is_known)
+        self.0.epochs.end_of(epoch, self.0.end)
+    }
+
+    /// Where the first epoch that the log remembers began; the end if there is none.
+    pub fn epochs_start(&self) -> Offset {
+        self.0.epochs.start().unwrap_or(self.0.end)
     }
 
     /// The latest time of the records in the batch that holds `offset`, by its header alone; `None` if it is not on the

@@ -56,12 +56,7 @@ impl Broker {
     ) -> Result<Topic, BrokerError> {
         let name = self.topic_name("topic.name", &plan.name)?;
         self.authorize(principal, Action::Administer, Resource::Topic(&name))?;
-        let partitions = plan
-            .partitions
-            .unwrap_or_else(|| match self.image().topic_defaults() {
-                Some(defaults) => defaults.partitions,
-                None => self.settings.topics.partitions,
-            });
+        let partitions = plan.partitions.unwrap_or_else(|| self.default_partitions());
         self.check_room(partitions as usize)?;
         let command = Command::CreateTopic(CreateTopic {
             id: TopicId(Uuid::new_v4()),
@@ -73,6 +68,14 @@ impl Broker {
             create_time_ms: self.clock.now().wall_ms,
         });
         self.change(&name, command, validate_only).await
+    }
+
+    /// The partitions of a new topic that asks for no number.
+    pub fn default_partitions(&self) -> u32 {
+        let own = self.settings.topics.partitions;
+        self.image()
+            .topic_defaults()
+            .map_or(own, |defaults| defaults.partitions)
     }
 
     /// Changes a topic's settings or how many replicas it has, or grows it.
@@ -216,15 +219,9 @@ impl Broker {
         let topics = image.topics().filter(|topic| {
             topic.name.as_str() > after
                 && (namespace.is_empty() || topic.name.namespace() == namespace)
-                && self.may_describe(principal, &topic.name)
+                && self.may_describe(principal, Resource::Topic(&topic.name))
         });
         topics.take(count).cloned().collect()
-    }
-
-    /// Whether a topic is shown to a principal.
-    pub fn may_describe(&self, principal: &Principal, topic: &TopicName) -> bool {
-        self.authorizer
-            .allows(principal, Action::Describe, Resource::Topic(topic))
     }
 
     /// Settings in force.

@@ -82,6 +82,15 @@ impl FetchedPartition {
         }
     }
 
+    /// Of a partition whose offsets are not known either.
+    pub fn failed(error: BrokerError) -> FetchedPartition {
+        FetchedPartition {
+            bounds: None,
+            next_offset: Offset::ZERO,
+            result: Err(error),
+        }
+    }
+
     /// The next answer begins here.
     fn nothing(next_offset: Offset, bounds: Option<Bounds>) -> FetchedPartition {
         FetchedPartition {
@@ -107,11 +116,7 @@ impl Read {
             },
             Err(error) => Read {
                 entry: None,
-                fetched: FetchedPartition {
-                    bounds: None,
-                    next_offset: Offset::ZERO,
-                    result: Err(error),
-                },
+                fetched: FetchedPartition::failed(error),
             },
         }
     }

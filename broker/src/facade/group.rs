@@ -127,6 +127,33 @@ impl Broker {
         after: Option<&GroupKey>,
         max: usize,
     ) -> Result<Vec<GroupDescription>, BrokerError> {
+        let (mut shown, mut after) = (Vec::new(), after.cloned());
+        loop {
+            let wanted = max - shown.len();
+            let groups = self
+                .all_groups(principal, namespace, after.as_ref(), wanted)
+                .await?;
+            let is_last = groups.len() < wanted;
+            after = groups.last().map(|group| group.summary.key.clone());
+            shown.extend(
+                groups.into_iter().filter(|group| {
+                    self.may_describe(principal, Resource::Group(&group.summary.key))
+                }),
+            );
+            if is_last || shown.len() == max {
+                return Ok(shown);
+            }
+        }
+    }
+
+    /// The same with the groups that the principal may not see.
+    async fn all_groups(
+        &self,
+        principal: &Principal,
+        namespace: Option<&str>,
+        after: Option<&GroupKey>,
+        max: usize,
+    ) -> Result<Vec<GroupDescription>, BrokerError> {
         if self.image().groups_topic().is_none() {
             return Ok(Vec::new());
         }
@@ -152,11 +179,6 @@ impl Broker {
         }
         groups.sort_by(|a, b| a.summary.key.cmp(&b.summary.key));
         groups.truncate(max);
-        let may_see = |group: &GroupDescription| {
-            let group = Resource::Group(&group.summary.key);
-            self.authorize(principal, Action::Describe, group).is_ok()
-        };
-        groups.retain(may_see);
         Ok(groups)
     }
 

@@ -20,7 +20,7 @@ impl Broker {
     }
 
     /// Looks a position up where the partition is led.
-    pub(super) async fn resolve_at(
+    pub async fn resolve_at(
         &self,
         partition: &Route,
         position: Position,

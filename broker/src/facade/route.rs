@@ -5,7 +5,6 @@ use std::sync::Arc;
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::metadata::Topic;
 use headwater_log::PartitionKey;
-use headwater_record::Offset;
 
 use super::{Broker, CLIENT_LISTENER};
 use crate::auth::{Action, Principal};
@@ -200,12 +199,6 @@ impl Broker {
                 .name
                 .to_string(),
         )
-    }
-
-    /// The first record of a partition that can be read, if this broker leads it.
-    pub fn log_start(&self, partition: PartitionKey) -> Option<Offset> {
-        let published = self.registry.get(partition)?.published()?;
-        Some(published.view.log_start())
     }
 
     /// What is wrong with a partition that was found before: one that has gone with its topic, or that another broker leads

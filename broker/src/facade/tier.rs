@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
 use super::Broker;
-use crate::auth::{Action, Principal};
+use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
 use crate::findings::Finding;
 use crate::limits::TIER_STATUS_TIMEOUT;
@@ -167,7 +167,7 @@ impl Broker {
         if topics.is_empty() {
             return Ok(image
                 .topics()
-                .filter(|topic| self.may_describe(principal, &topic.name))
+                .filter(|topic| self.may_describe(principal, Resource::Topic(&topic.name)))
                 .collect());
         }
         let topic = |name: &String| self.topic(image, principal, Action::Describe, name);

@@ -58,14 +58,10 @@ impl Forwarding {
         let mut fetched = fetched.into_iter();
         let answers = entries.iter().map(|entry| match fetched.next() {
             Some(data) => fetched_partition(data, entry),
-            None => FetchedPartition {
-                bounds: None,
-                next_offset: Offset::ZERO,
-                result: Err(unreached(
-                    entry.partition.topic(),
-                    entry.partition.key().index,
-                )),
-            },
+            None => FetchedPartition::failed(unreached(
+                entry.partition.topic(),
+                entry.partition.key().index,
+            )),
         });
         answers.collect()
     }

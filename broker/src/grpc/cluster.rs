@@ -285,11 +285,13 @@ fn metadata(
     if topics.is_empty() {
         let visible = image
             .topics()
-            .filter(|topic| broker.may_describe(principal, &topic.name));
+            .filter(|topic| broker.may_describe(principal, Resource::Topic(&topic.name)));
         metadata.topics = visible.map(|topic| topic_to_wire(broker, topic)).collect();
         return Ok(metadata);
     }
-    for name in topics {
+    // Once each: else a small request that repeats a name would get a huge answer.
+    let mut seen = BTreeSet::new();
+    for name in topics.iter().filter(|name| seen.insert(*name)) {
         match broker.get_topic(principal, name) {
             Ok(topic) => metadata.topics.push(topic_to_wire(broker, &topic)),
             Err(BrokerError::TopicNotFound { topic, .. }) => metadata.missing_topics.push(topic),

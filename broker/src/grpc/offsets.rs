@@ -1,6 +1,6 @@
 //! Partitions and committed offsets as requests and answers about groups name them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::group::{Answer, Caller, CommittedOffset, GroupKey, Request};
 use headwater_log::PartitionKey;
@@ -19,9 +19,11 @@ pub(super) fn partitions(
     action: Action,
     asked: &[v1::TopicPartitions],
 ) -> Result<Vec<PartitionKey>, BrokerError> {
-    let mut keys = Vec::new();
+    let (mut keys, mut whole) = (Vec::new(), BTreeSet::new());
     for v1::TopicPartitions { topic, partitions } in asked {
         match partitions.as_slice() {
+            // Else a small request that repeats a name would get a huge answer.
+            [] if !whole.insert(topic) => {}
             [] => keys.extend(broker.partition_keys(principal, action, topic)?),
             partitions => {
                 for partition in partitions {

@@ -1,6 +1,6 @@
 //! Where groups are: `OffsetCommit`, `OffsetFetch`, `OffsetDelete`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::group::{CommittedOffset, Progress, Refusal};
 use headwater_core::ids::TopicId;
@@ -23,12 +23,13 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use super::error::{code, told};
+use super::error::{code, group_code};
 use super::fetch::epoch;
 use super::members::speaker;
-use super::{Caller, names};
+use super::{Caller, distinct, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
+use crate::partition::read::Position;
 
 /// From this version on places of many groups are asked for at once.
 const MANY_SINCE: i16 = 8;
@@ -39,7 +40,13 @@ pub(super) async fn commit(caller: &Caller, request: OffsetCommitRequest) -> Off
     let mut judged = Judged::default();
     for asked in &request.topics {
         for partition in &asked.partitions {
-            let key = partition_key(caller, &image, &asked.name, partition.partition_index);
+            let key = partition_key(
+                caller,
+                &image,
+                Action::Consume,
+                &asked.name,
+                partition.partition_index,
+            );
             judged.add(caller, key.and_then(|key| Ok((key, offset(partition)?))));
         }
     }
@@ -105,7 +112,7 @@ impl<T> Judged<T> {
                 self.accepted.push(accepted);
                 None
             }
-            Err(error) => Some(told(caller, &error).0),
+            Err(error) => Some(group_code(caller, &error)),
         });
     }
 
@@ -118,11 +125,11 @@ impl<T> Judged<T> {
         let code = |result: Result<(), Refusal>| {
             result
                 .err()
-                .map_or(0, |refusal| told(caller, &refusal.into()).0)
+                .map_or(0, |refusal| group_code(caller, &refusal.into()))
         };
         let (results, for_all) = match results {
             Ok(results) => (results.into_iter().map(code).collect(), 0),
-            Err(error) => (Vec::new(), told(caller, &error).0),
+            Err(error) => (Vec::new(), group_code(caller, &error)),
         };
         let mut results = results.into_iter();
         let codes = self.codes.into_iter();
@@ -136,7 +143,13 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     let mut judged = Judged::default();
     for asked in &request.topics {
         for partition in &asked.partitions {
-            let key = partition_key(caller, &image, &asked.name, partition.partition_index);
+            let key = partition_key(
+                caller,
+                &image,
+                Action::Consume,
+                &asked.name,
+                partition.partition_index,
+            );
             judged.add(caller, key);
         }
     }
@@ -148,7 +161,16 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
             .delete_group_offsets(principal, &group, partitions)
             .await
     };
-    let mut codes = judged.codes(caller, deleted.await);
+    let mut codes = match deleted.await {
+        Ok(results) => judged.codes(caller, Ok(results)),
+        // Clients look for the group's errors here only.
+        Err(error) => {
+            return OffsetDeleteResponse {
+                error_code: group_code(caller, &error),
+                ..Default::default()
+            };
+        }
+    };
     let topics = request.topics.into_iter().map(|asked| {
         let partitions = asked.partitions.iter();
         let partitions = partitions.map(|partition| OffsetDeleteResponsePartition {
@@ -174,7 +196,7 @@ pub(super) async fn fetch(
 ) -> OffsetFetchResponse {
     if version >= MANY_SINCE {
         let mut groups = Vec::new();
-        for group in request.groups {
+        for group in distinct(request.groups, |group| group.group_id.clone()) {
             groups.push(progress(caller, group.group_id, group.topics).await);
         }
         return OffsetFetchResponse {
@@ -215,12 +237,17 @@ pub(super) async fn fetch(
 async fn progress(
     caller: &Caller,
     group_id: Str,
-    topics: Option<Vec<OffsetFetchRequestTopics>>,
+    mut topics: Option<Vec<OffsetFetchRequestTopics>>,
 ) -> OffsetFetchResponseGroup {
+    let mut seen = BTreeSet::new();
+    for topic in topics.iter_mut().flatten() {
+        let is_new = |index: &i32| seen.insert((topic.name.clone(), *index));
+        topic.partition_indexes.retain(is_new);
+    }
     let image = caller.broker.image();
     // Kafka does not look whether a partition exists.
     let key = |topic: &OffsetFetchRequestTopics, index| {
-        partition_key(caller, &image, &topic.name, index).ok()
+        partition_key(caller, &image, Action::Describe, &topic.name, index).ok()
     };
     let asked = topics.as_ref().map(|topics| {
         let keys = topics.iter().flat_map(|topic| {
@@ -234,17 +261,26 @@ async fn progress(
         let (broker, principal) = (&caller.broker, &caller.principal);
         broker.group_offsets(principal, &group, asked).await
     };
-    let known: BTreeMap<PartitionKey, Progress> = match known.await {
-        Ok(offsets) => offsets.into_iter().collect(),
-        Err(error) if code(&error) == ErrorCode::GroupIdNotFound => BTreeMap::new(),
+    let offsets = match known.await {
+        Ok(offsets) => offsets,
+        Err(error) if code(&error) == ErrorCode::GroupIdNotFound => Vec::new(),
         Err(error) => {
             return OffsetFetchResponseGroup {
                 group_id,
-                error_code: told(caller, &error).0,
+                error_code: group_code(caller, &error),
                 ..Default::default()
             };
         }
     };
+    let mut known = BTreeMap::new();
+    for (key, progress) in offsets {
+        match progress {
+            Progress::Committed(committed) => known.insert(key, committed),
+            // Else a consumer that begins at the log's end would skip what came before it saw the partition.
+            Progress::Added => known.insert(key, log_start(caller, &image, key).await),
+            Progress::Nowhere => None,
+        };
+    }
     let topics = match topics {
         Some(topics) => topics
             .into_iter()
@@ -252,8 +288,7 @@ async fn progress(
                 let indexes = topic.partition_indexes.iter();
                 let partitions = indexes.map(|index| {
                     let key = key(&topic, *index);
-                    let progress = key.and_then(|key| Some((key, known.get(&key)?)));
-                    place(caller, *index, progress)
+                    place(*index, key.and_then(|key| known.get(&key)))
                 });
                 OffsetFetchResponseTopics {
                     partitions: partitions.collect(),
@@ -263,9 +298,9 @@ async fn progress(
             .collect(),
         None => {
             let mut topics: BTreeMap<String, Vec<_>> = BTreeMap::new();
-            for (key, progress) in &known {
+            for (key, committed) in &known {
                 if let Some(topic) = image.topic_by_id(TopicId(key.topic)) {
-                    let place = place(caller, key.index as i32, Some((*key, progress)));
+                    let place = place(key.index as i32, Some(committed));
                     let name = names::shown(caller, &topic.name);
                     topics.entry(name).or_default().push(place);
                 }
@@ -286,43 +321,48 @@ async fn progress(
     }
 }
 
+/// The first offset of a partition, wherever it is led. While that is not known it is 0, where a new partition begins.
+async fn log_start(caller: &Caller, image: &Image, key: PartitionKey) -> CommittedOffset {
+    let broker = &caller.broker;
+    let start = async {
+        let topic = image.topic_by_id(TopicId(key.topic))?;
+        let principal = caller.principal.clone().directly(false);
+        let route = broker.way_of(&principal, topic, key.index as i32).ok()?;
+        broker.resolve_at(&route, Position::Earliest).await.ok()
+    };
+    CommittedOffset {
+        offset: start.await.map_or(Offset::ZERO, |start| start.offset),
+        leader_epoch: None,
+        metadata: Box::default(),
+    }
+}
+
 /// Where a group is in a partition; -1 where it has not begun.
 fn place(
-    caller: &Caller,
     partition_index: i32,
-    progress: Option<(PartitionKey, &Progress)>,
+    committed: Option<&CommittedOffset>,
 ) -> OffsetFetchResponsePartitions {
-    let nowhere = OffsetFetchResponsePartitions {
+    let leader_epoch = committed.and_then(|committed| committed.leader_epoch);
+    let metadata = committed.map_or("", |committed| &committed.metadata);
+    OffsetFetchResponsePartitions {
         partition_index,
-        committed_offset: -1,
-        metadata: Some(Str::default()),
+        committed_offset: committed.map_or(-1, |committed| committed.offset.to_i64()),
+        committed_leader_epoch: leader_epoch.map_or(-1, |epoch| epoch.0 as i32),
+        metadata: Some(metadata.to_owned().into()),
         ..Default::default()
-    };
-    match progress {
-        Some((_, Progress::Committed(committed))) => OffsetFetchResponsePartitions {
-            committed_offset: committed.offset.to_i64(),
-            committed_leader_epoch: committed.leader_epoch.map_or(-1, |epoch| epoch.0 as i32),
-            metadata: Some(committed.metadata.to_string().into()),
-            ..nowhere
-        },
-        // Else a consumer that begins at the log's end would skip what came before it saw the partition.
-        Some((key, Progress::Added)) => OffsetFetchResponsePartitions {
-            committed_offset: caller.broker.log_start(key).map_or(-1, Offset::to_i64),
-            ..nowhere
-        },
-        Some((_, Progress::Nowhere)) | None => nowhere,
     }
 }
 
 fn partition_key(
     caller: &Caller,
     image: &Image,
+    action: Action,
     topic: &str,
     partition: i32,
 ) -> Result<PartitionKey, BrokerError> {
     let (broker, principal) = (&caller.broker, &caller.principal);
     let topic = names::meant(caller, image, topic)?;
-    broker.partition_key(principal, Action::Consume, topic.as_str(), partition)
+    broker.partition_key(principal, action, topic.as_str(), partition)
 }
 
 fn offset(asked: &OffsetCommitRequestPartition) -> Result<CommittedOffset, BrokerError> {

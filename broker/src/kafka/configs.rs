@@ -10,7 +10,7 @@ use headwater_kafka::messages::{DescribeConfigsRequest, DescribeConfigsResponse}
 
 use super::error::told;
 use super::settings::{self, FIXED, Type};
-use super::{Caller, names};
+use super::{Caller, distinct, names};
 use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 
@@ -59,21 +59,30 @@ pub(super) fn of_topic(
 /// What tools read of a broker.
 fn of_broker(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let topics = &caller.broker.settings.topics;
-    let config = topics.effective();
+    let image = caller.broker.image();
+    let config = image.default_config(&topics.effective());
     let all = [
         (
             "auto.create.topics.enable",
             topics.auto_create.to_string(),
             Type::Boolean,
         ),
-        ("default.replication.factor", "1".to_owned(), Type::Long),
+        (
+            "default.replication.factor",
+            image.default_replication_factor().to_string(),
+            Type::Long,
+        ),
         ("delete.topic.enable", "true".to_owned(), Type::Boolean),
         (
             "message.max.bytes",
             config.message_bytes_max.to_string(),
             Type::Long,
         ),
-        ("num.partitions", topics.partitions.to_string(), Type::Long),
+        (
+            "num.partitions",
+            caller.broker.default_partitions().to_string(),
+            Type::Long,
+        ),
     ];
     let shown = all.map(|(name, value, kind)| DescribeConfigsResourceResult {
         name: name.into(),
@@ -91,7 +100,10 @@ pub(super) fn describe(
     caller: &Caller,
     request: DescribeConfigsRequest,
 ) -> DescribeConfigsResponse {
-    let results = request.resources.into_iter().map(|asked| {
+    let resources = distinct(request.resources, |asked| {
+        (asked.resource_type, asked.resource_name.clone())
+    });
+    let results = resources.into_iter().map(|asked| {
         let (error_code, error_message, configs) = match shown(caller, &asked) {
             Ok(configs) => (0, None, configs),
             Err(error) => {

@@ -3,15 +3,16 @@
 //! Batches are appended as they come and acknowledged later, so that a producer never waits for a sync to send the next one.
 //! All other requests are served one after the other, as Kafka does.
 
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Buf as _, Bytes, BytesMut};
+use bytes::{Bytes, BytesMut};
 use bytes_utils::SegmentedBuf;
 use headwater_kafka::{
     CodecError, FrameError, HEAD_BYTES, Request, RequestError, RequestHeader, frame_bytes,
 };
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::time::timeout;
@@ -32,7 +33,7 @@ use crate::peers::KAFKA_LISTENER;
 #[derive(Debug, thiserror::Error)]
 enum Broken {
     #[error(transparent)]
-    Connection(#[from] std::io::Error),
+    Connection(#[from] io::Error),
     #[error(transparent)]
     Frame(#[from] FrameError),
     #[error(transparent)]
@@ -41,6 +42,8 @@ enum Broken {
     Answer(#[from] CodecError),
     #[error("the rest of a request did not come within {} s", .0.as_secs())]
     Stalled(Duration),
+    #[error("an answer was not read within {} s", .0.as_secs())]
+    Unread(Duration),
 }
 
 /// A request as it came, and the memory that it holds if it is large.
@@ -111,8 +114,13 @@ async fn receive(
                 Box::pin(produce::append(caller, request, memory))
             }
             request => {
+                // Such answers hold no share of the memory, so they must not pile up before a client that reads none.
+                let answer = async {
+                    drop(answers.reserve_many(KAFKA_ANSWERS_WAITING_MAX).await);
+                    request::answer(caller, &header, request).await
+                };
                 let answer = tokio::select! {
-                    answer = request::answer(caller, &header, request) => answer,
+                    answer = answer => answer,
                     () = gone(&mut read) => return Ok(()),
                 };
                 Box::pin(std::future::ready(Reply::Answer(Box::new(answer))))
@@ -129,19 +137,25 @@ async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<F
     let mut head = [0; HEAD_BYTES];
     match timeout(KAFKA_IDLE_MAX, read.read_exact(&mut head)).await {
         Err(_) => return Ok(None),
-        Ok(Err(error)) if error.kind() == std::io::ErrorKind::UnexpectedEof => return Ok(None),
+        Ok(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
         Ok(done) => done?,
     };
     let bytes = frame_bytes(head, KAFKA_PRODUCE_BYTES_MAX)?;
     let mut frame = BytesMut::with_capacity(bytes.min(KAFKA_FREE_BYTES));
     frame.extend_from_slice(&head[size_of::<i32>()..]);
-    fill(read, &mut frame, bytes.min(KAFKA_FREE_BYTES)).await?;
+    fill(
+        &mut *read,
+        &mut frame,
+        bytes.min(KAFKA_FREE_BYTES),
+        KAFKA_STALL_MAX,
+    )
+    .await?;
     let memory = match bytes > KAFKA_FREE_BYTES {
         false => None,
         true => {
             let memory = caller.broker.memory.ingest.take(bytes).await;
             frame.reserve(bytes - frame.len());
-            fill(read, &mut frame, bytes).await?;
+            fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
             Some(memory)
         }
     };
@@ -151,17 +165,24 @@ async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<F
     }))
 }
 
-/// Reads until the frame has so many bytes.
-async fn fill(read: &mut ReadHalf<'_>, frame: &mut BytesMut, bytes: usize) -> Result<(), Broken> {
-    while frame.len() < bytes {
-        let left = (bytes - frame.len()) as u64;
-        let mut limited = (&mut *read).take(left);
-        let some = timeout(KAFKA_STALL_MAX, limited.read_buf(frame)).await;
-        if some.map_err(|_| Broken::Stalled(KAFKA_STALL_MAX))?? == 0 {
-            return Err(std::io::Error::from(std::io::ErrorKind::UnexpectedEof).into());
+/// Reads until the frame has so many bytes. The time limit is for all of them: a trickle must not hold memory for ever.
+async fn fill(
+    read: impl AsyncRead + Unpin,
+    frame: &mut BytesMut,
+    bytes: usize,
+    within: Duration,
+) -> Result<(), Broken> {
+    let mut rest = read.take((bytes - frame.len()) as u64);
+    let filled = async {
+        while frame.len() < bytes {
+            if rest.read_buf(frame).await? == 0 {
+                return Err(io::Error::from(io::ErrorKind::UnexpectedEof));
+            }
         }
-    }
-    Ok(())
+        Ok(())
+    };
+    let filled = timeout(within, filled).await;
+    Ok(filled.map_err(|_| Broken::Stalled(within))??)
 }
 
 /// Waits until the client has closed the connection. That cannot be told while it has sent more.
@@ -181,14 +202,36 @@ async fn send(
             Reply::Answer(answer) => {
                 let Answer { response, memory } = *answer;
                 let mut parts: SegmentedBuf<Bytes> = response.write(&header)?.into_iter().collect();
-                while parts.has_remaining() {
-                    write.write_buf(&mut parts).await?;
-                }
+                let written = timeout(KAFKA_IDLE_MAX, write.write_all_buf(&mut parts)).await;
+                written.map_err(|_| Broken::Unread(KAFKA_IDLE_MAX))??;
                 drop(memory);
             }
             Reply::Nothing => {}
-            Reply::Close => return Err(std::io::Error::from(std::io::ErrorKind::Other).into()),
+            Reply::Close => return Err(io::Error::from(io::ErrorKind::Other).into()),
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_request_that_trickles_in_runs_out_of_time() {
+        let (mut client, server) = tokio::io::duplex(64);
+        tokio::spawn(async move {
+            while client.write_u8(0).await.is_ok() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        });
+        let filled = fill(
+            server,
+            &mut BytesMut::new(),
+            1_000,
+            Duration::from_millis(200),
+        )
+        .await;
+        assert!(matches!(filled, Err(Broken::Stalled(_))), "{filled:?}");
+    }
 }

@@ -6,6 +6,7 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_record::RecordError;
 
 use super::Caller;
+use crate::auth::ResourceKind;
 use crate::error::BrokerError;
 use crate::metrics::Metrics;
 
@@ -70,12 +71,14 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
             Code::IllegalGeneration
         }
         Reason::Denied | Reason::SecretWrong | Reason::RoleUnknown => match error {
-            BrokerError::Denied { resource, .. } if resource.starts_with("topic") => {
-                Code::TopicAuthorizationFailed
-            }
-            BrokerError::Denied { resource, .. } if resource.starts_with("group") => {
-                Code::GroupAuthorizationFailed
-            }
+            BrokerError::Denied {
+                kind: ResourceKind::Topic,
+                ..
+            } => Code::TopicAuthorizationFailed,
+            BrokerError::Denied {
+                kind: ResourceKind::Group,
+                ..
+            } => Code::GroupAuthorizationFailed,
             _ => Code::ClusterAuthorizationFailed,
         },
         Reason::OffsetMismatch
@@ -116,8 +119,6 @@ fn of_field(error: &BrokerError) -> ErrorCode {
 /// Where groups have codes of their own for what others are told as well.
 fn of_group(refusal: &Refusal) -> Option<ErrorCode> {
     match refusal {
-        // Members take it as passing, and no other code for a full disk.
-        Refusal::StorageFull => Some(ErrorCode::CoordinatorNotAvailable),
         Refusal::Timeout { .. } => Some(ErrorCode::InvalidSessionTimeout),
         Refusal::NoProtocol => Some(ErrorCode::InconsistentGroupProtocol),
         Refusal::TooManyMembers { .. } => Some(ErrorCode::GroupMaxSizeReached),
@@ -131,7 +132,22 @@ pub(super) fn told(caller: &Caller, error: &BrokerError) -> (i16, Option<Str>) {
     counted(&caller.broker.metrics, error)
 }
 
-/// The same for what has outlived its caller.
+/// The code of an error in a request about a group. Members retry after the coordinator's own codes only: Java's consumer
+/// throws at a code that passes for a producer.
+pub(super) fn group_code(caller: &Caller, error: &BrokerError) -> i16 {
+    use ErrorCode as Code;
+    caller.broker.metrics.observe_error(error.reason());
+    match code(error) {
+        Code::NotEnoughReplicas
+        | Code::NotEnoughReplicasAfterAppend
+        | Code::RequestTimedOut
+        | Code::NotLeaderOrFollower
+        | Code::KafkaStorageError => Code::CoordinatorNotAvailable.into(),
+        code => code.into(),
+    }
+}
+
+/// The same as [`told`] for what has outlived its caller.
 pub(super) fn counted(metrics: &Metrics, error: &BrokerError) -> (i16, Option<Str>) {
     metrics.observe_error(error.reason());
     (code(error).into(), Some(error.message().into()))

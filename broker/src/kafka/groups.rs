@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use headwater_core::group::{Assignor, GroupDescription, GroupKey, GroupState};
 use headwater_core::ids::TopicId;
-use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::Image;
 use headwater_kafka::messages::consumer_protocol_assignment::{
     ConsumerProtocolAssignment, TopicPartition,
@@ -22,9 +21,10 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_log::PartitionKey;
 
 use super::address::Address;
-use super::error::told;
+use super::error::group_code;
 use super::members::CONSUMER;
-use super::{Caller, names};
+use super::{Caller, distinct, names};
+use crate::auth::Resource;
 use crate::error::BrokerError;
 
 /// Kinds of keys that have a coordinator.
@@ -35,18 +35,31 @@ const TRANSACTION: i8 = 1;
 const MANY_SINCE: i16 = 4;
 
 /// Who coordinates a group. The first one may have any broker, which then finds out who does.
-fn coordinator(caller: &Caller, group: &str) -> Option<(i32, Address)> {
-    if caller.sees_one() {
-        return Some((caller.node_id(), caller.address.clone()));
-    }
+fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCode, &'static str)> {
     let broker = &caller.broker;
+    let group = caller.group(group).ok();
+    if group
+        .as_ref()
+        .is_some_and(|group| !broker.may_describe(&caller.principal, Resource::Group(group)))
+    {
+        return Err((
+            ErrorCode::GroupAuthorizationFailed,
+            "this client may not describe the group",
+        ));
+    }
+    if caller.sees_one() {
+        return Ok((caller.node_id(), caller.address.clone()));
+    }
     let image = broker.image();
-    let group = broker.group_key("", group).ok();
     let id = match group.filter(|_| image.groups_topic().is_some()) {
-        Some(group) => broker.coordinator(group.partition(GROUPS_TOPIC_PARTITIONS))?,
-        None => broker.identity.broker_id,
+        Some(group) => broker.coordinator_of(&group),
+        None => Some(broker.identity.broker_id),
     };
-    Some((id.0 as i32, caller.address_of(&image, id)?))
+    let found = id.and_then(|id| Some((id.0 as i32, caller.address_of(&image, id)?)));
+    found.ok_or((
+        ErrorCode::CoordinatorNotAvailable,
+        "no broker coordinates the group at present",
+    ))
 }
 
 /// Who looks after groups. Transactions are refused here, for every client then fails at once.
@@ -58,7 +71,7 @@ pub(super) fn coordinators(
     let find = |key: Str| {
         let (code, message) = match request.key_type {
             GROUP => match coordinator(caller, &key) {
-                Some((node_id, address)) => {
+                Ok((node_id, address)) => {
                     return Coordinator {
                         key,
                         node_id,
@@ -67,10 +80,7 @@ pub(super) fn coordinators(
                         ..Default::default()
                     };
                 }
-                None => (
-                    ErrorCode::CoordinatorNotAvailable,
-                    "no broker coordinates the group at present",
-                ),
+                Err(refusal) => refusal,
             },
             TRANSACTION => {
                 // Most clients drop the message of the response and report an authorization failure.
@@ -149,7 +159,7 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
         Ok(groups) => groups,
         Err(error) => {
             return ListGroupsResponse {
-                error_code: told(caller, &error).0,
+                error_code: group_code(caller, &error),
                 ..Default::default()
             };
         }
@@ -186,7 +196,7 @@ pub(super) async fn describe(
     request: DescribeGroupsRequest,
 ) -> DescribeGroupsResponse {
     let mut groups = Vec::new();
-    for name in request.groups {
+    for name in distinct(request.groups, Str::clone) {
         let described = async {
             let key = caller.group(&name)?;
             caller.broker.describe_group(&caller.principal, &key).await
@@ -202,7 +212,7 @@ pub(super) async fn describe(
                 }
             }
             Err(error) => DescribedGroup {
-                error_code: told(caller, &error).0,
+                error_code: group_code(caller, &error),
                 group_id: name,
                 ..Default::default()
             },
@@ -281,7 +291,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteGroupsRequest) -> Del
         };
         let error_code = match deleted.await {
             Ok(_) => 0,
-            Err(error) => told(caller, &error).0,
+            Err(error) => group_code(caller, &error),
         };
         results.push(DeletableGroupResult {
             group_id: name,

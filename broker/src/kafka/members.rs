@@ -19,7 +19,7 @@ use headwater_kafka::messages::{
 use headwater_kafka::{ErrorCode, RequestHeader};
 use headwater_log::PartitionKey;
 
-use super::error::told;
+use super::error::group_code;
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -58,7 +58,7 @@ pub(super) async fn join(
             ..Default::default()
         },
         Err(error) => JoinGroupResponse {
-            error_code: told(caller, &error).0,
+            error_code: group_code(caller, &error),
             generation_id: -1,
             member_id,
             ..Default::default()
@@ -183,7 +183,7 @@ pub(super) async fn sync(caller: &Caller, request: SyncGroupRequest) -> SyncGrou
             ..Default::default()
         },
         Err(error) => SyncGroupResponse {
-            error_code: told(caller, &error).0,
+            error_code: group_code(caller, &error),
             ..Default::default()
         },
     }
@@ -221,7 +221,10 @@ pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> Hea
             .await
     };
     HeartbeatResponse {
-        error_code: heard.await.err().map_or(0, |error| told(caller, &error).0),
+        error_code: heard
+            .await
+            .err()
+            .map_or(0, |error| group_code(caller, &error)),
         ..Default::default()
     }
 }
@@ -251,7 +254,7 @@ pub(super) async fn leave(
         Ok(left) => left,
         Err(error) => {
             return LeaveGroupResponse {
-                error_code: told(caller, &error).0,
+                error_code: group_code(caller, &error),
                 ..Default::default()
             };
         }
@@ -259,7 +262,7 @@ pub(super) async fn leave(
     let code = |result: Result<(), headwater_core::group::Refusal>| {
         result
             .err()
-            .map_or(0, |refusal| told(caller, &refusal.into()).0)
+            .map_or(0, |refusal| group_code(caller, &refusal.into()))
     };
     let members = members.into_iter().zip(left);
     let mut members = members.map(|(member, result)| MemberResponse {

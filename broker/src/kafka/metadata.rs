@@ -15,8 +15,8 @@ use headwater_record::LeaderEpoch;
 use super::address::Address;
 use super::error::told;
 use super::fetch::epoch;
-use super::{Caller, names};
-use crate::auth::Action;
+use super::{Caller, distinct, names};
+use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 use crate::facade::TopicPlan;
 use crate::peers::KAFKA_LISTENER;
@@ -79,7 +79,7 @@ pub(super) async fn metadata(
     match request.topics {
         // In version 0 an empty list meant all.
         Some(asked) if version > 0 || !asked.is_empty() => {
-            for topic in asked {
+            for topic in distinct(asked, |topic| topic.name.clone().ok_or(topic.topic_id)) {
                 topics.push(one(caller, topic, request.allow_auto_topic_creation).await);
             }
         }
@@ -212,6 +212,15 @@ pub(super) fn cluster(
     caller: &Caller,
     request: &DescribeClusterRequest,
 ) -> DescribeClusterResponse {
+    let (broker, principal) = (&caller.broker, &caller.principal);
+    if let Err(error) = broker.authorize(principal, Action::Describe, Resource::Cluster) {
+        let (error_code, error_message) = told(caller, &error);
+        return DescribeClusterResponse {
+            error_code,
+            error_message,
+            ..Default::default()
+        };
+    }
     DescribeClusterResponse {
         endpoint_type: request.endpoint_type,
         cluster_id: caller.broker.identity.cluster_id.to_string().into(),

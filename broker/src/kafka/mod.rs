@@ -22,6 +22,7 @@ mod produce;
 mod request;
 mod settings;
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -46,8 +47,20 @@ struct Caller {
     cutoff: Cutoff,
 }
 
+/// The first of each kind. Else a small request that repeats a name would get a huge answer.
+fn distinct<T, K: Ord>(mut asked: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
+    let mut seen = BTreeSet::new();
+    asked.retain(|one| seen.insert(key(one)));
+    asked
+}
+
 /// Serves until the broker is about to stop, then lets requests under way end.
 pub(crate) async fn serve(broker: Arc<Broker>, mut incoming: Incoming) {
+    if broker.settings.listen.kafka_advertised.is_none() {
+        tracing::info!(
+            "Kafka clients are told this broker's own port; behind a mapped port or a load balancer, set listen.kafka_advertised"
+        );
+    }
     let mut connections = JoinSet::new();
     let mut draining = broker.draining();
     loop {

@@ -8,7 +8,7 @@ use headwater_core::names::TopicName;
 
 use uuid::Uuid;
 
-use crate::auth::Action;
+use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 
 use super::Caller;
@@ -52,7 +52,11 @@ pub(super) fn topic_by_id<'a>(
     let found = image.topic_by_id(TopicId(id));
     // That of the groups has an id as well, and no name for clients.
     let found = found.filter(|topic| image.topic(&topic.name).is_some());
-    let found = found.filter(|topic| caller.broker.may_describe(&caller.principal, &topic.name));
+    let found = found.filter(|topic| {
+        caller
+            .broker
+            .may_describe(&caller.principal, Resource::Topic(&topic.name))
+    });
     found.ok_or_else(|| BrokerError::TopicNotFound {
         topic: format!("with id {id}"),
         nearest: Vec::new(),

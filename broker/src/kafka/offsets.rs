@@ -20,7 +20,8 @@ use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
 use crate::facade::Route;
-use crate::partition::read::{Position, Resolved};
+use crate::limits::KAFKA_LOOKUPS_AT_ONCE;
+use crate::partition::read::Position;
 
 /// What clients ask for in place of a time.
 const LATEST: i64 = -1;
@@ -34,16 +35,18 @@ pub(super) async fn list(caller: &Caller, request: ListOffsetsRequest) -> ListOf
     let image = caller.broker.image();
     let mut topics = Vec::new();
     for topic in request.topics {
-        // Side by side: a time may have to be looked for in the tier.
-        let partitions = topic.partitions.iter().map(|asked| async {
+        let answer = async |asked: &ListOffsetsPartition| {
             let found = find(caller, &image, &topic.name, asked).await;
             found.unwrap_or_else(|error| ListOffsetsPartitionResponse {
                 partition_index: asked.partition_index,
                 error_code: told(caller, &error).0,
                 ..Default::default()
             })
-        });
-        let partitions = join_all(partitions).await;
+        };
+        let mut partitions = Vec::new();
+        for some in topic.partitions.chunks(KAFKA_LOOKUPS_AT_ONCE) {
+            partitions.extend(join_all(some.iter().map(&answer)).await);
+        }
         topics.push(ListOffsetsTopicResponse {
             name: topic.name,
             partitions,
@@ -72,7 +75,7 @@ async fn find(
         LATEST => Position::Latest,
         _ => Position::Earliest,
     };
-    let bound = resolve(caller, &partition, place).await?;
+    let bound = broker.resolve_at(&partition, place).await?;
     let found = match (asked.timestamp, &partition) {
         (EARLIEST_LOCAL, Route::Here(partition)) => {
             Some((partition.published()?.view.local_start(), None))
@@ -103,22 +106,13 @@ async fn find(
     })
 }
 
-async fn resolve(
-    caller: &Caller,
-    partition: &Route,
-    position: Position,
-) -> Result<Resolved, BrokerError> {
-    let question = Ok((partition.clone(), position));
-    let mut resolved = caller.broker.resolve(vec![question]).await;
-    resolved.pop().expect("one question has one answer")
-}
-
 /// An offset, and the time of its record if that was looked for.
 type Found = Option<(Offset, Option<i64>)>;
 
 /// The first record of this time or later.
 async fn at_time(caller: &Caller, partition: &Route, time_ms: i64) -> Result<Found, BrokerError> {
-    let resolved = resolve(caller, partition, Position::Timestamp(time_ms)).await?;
+    let position = Position::Timestamp(time_ms);
+    let resolved = caller.broker.resolve_at(partition, position).await?;
     Ok(resolved
         .timestamp_ms
         .map(|time_ms| (resolved.offset, Some(time_ms))))
@@ -157,12 +151,7 @@ pub(super) fn epoch_ends(
             return Ok(epoch(asked.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
         };
         partition.check_epoch(caller.leader_epoch(asked.current_leader_epoch))?;
-        let end = epoch(asked.leader_epoch).map(|epoch| {
-            partition
-                .published()
-                .map(|published| published.view.epoch_end(epoch))
-        });
-        Ok(end.transpose()?.flatten())
+        epoch(asked.leader_epoch).map_or(Ok(None), |epoch| partition.epoch_end(epoch))
     };
     let topics = request.topics.into_iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|asked| {

@@ -15,21 +15,6 @@ pub(super) enum Type {
     List = 7,
 }
 
-/// Kafka's name of a setting, and ours.
-const SETTINGS: &[(&str, &str)] = &[
-    ("cleanup.policy", "cleanup_policy"),
-    ("retention.ms", "retention_ms"),
-    ("retention.bytes", "retention_bytes"),
-    ("segment.bytes", "segment_bytes"),
-    ("segment.ms", "segment_ms"),
-    ("max.message.bytes", "message_bytes_max"),
-    ("min.insync.replicas", "min_in_sync_replicas"),
-    ("message.timestamp.after.max.ms", "timestamp_ahead_ms_max"),
-    ("remote.storage.enable", "tiering"),
-    ("local.retention.ms", "local_retention_ms"),
-    ("local.retention.bytes", "local_retention_bytes"),
-];
-
 /// Settings of Kafka that have one value here. It is shown, for tools read it back, and no other is accepted.
 pub(super) const FIXED: &[(&str, &str, Type)] = &[
     ("compression.type", "producer", Type::String),
@@ -69,10 +54,9 @@ pub(super) struct Known {
 
 /// All settings that are ours.
 pub(super) fn known() -> impl Iterator<Item = Known> {
-    SETTINGS.iter().map(|(name, ours)| {
-        let setting = TOPIC_SETTINGS.iter().find(|setting| setting.name == *ours);
-        let setting = setting.expect("the table names settings that exist");
-        Known { name, setting }
+    TOPIC_SETTINGS.iter().filter_map(|setting| {
+        let name = setting.kafka?;
+        Some(Known { name, setting })
     })
 }
 

@@ -1,5 +1,6 @@
 //! Reading partitions: positions to offsets, and batches below the high watermark.
 
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 use headwater_log::{LogError, ReadSlice};
@@ -113,6 +114,21 @@ impl PartitionRef {
             Some(asked) if asked != actual => Err(BrokerError::WrongEpoch { asked, actual }),
             _ => Ok(()),
         }
+    }
+
+    /// The largest epoch at or below `asked` and the offset at which it ends, for a reader that checks whether its position
+    /// was truncated; `None` for an epoch that has not begun. Readers also hold epochs that the log has no records of.
+    pub fn epoch_end(
+        &self,
+        asked: LeaderEpoch,
+    ) -> Result<Option<(LeaderEpoch, Offset)>, BrokerError> {
+        let published = self.published()?;
+        let view = &published.view;
+        Ok(match asked.cmp(&published.bounds().leader_epoch) {
+            Ordering::Greater => None,
+            Ordering::Equal => Some((asked, view.end())),
+            Ordering::Less => view.epoch_end(asked).or(Some((asked, view.epochs_start()))),
+        })
     }
 
     /// Looks a position up. Blocks for a time, since that reads from the disk.

@@ -1,7 +1,6 @@
 //! The stages of a start, each of which leads to the next: its addresses are listened on, the data directory is identified,
 //! it belongs to a cluster, its logs are open, clients are served.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -9,31 +8,32 @@ use anyhow::{Context as _, bail};
 use headwater_core::ids::ClusterId;
 use parking_lot::Mutex;
 use prometheus_client::registry::Registry as MetricsRegistry;
-use tokio::net::{TcpListener, TcpSocket};
+use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use uuid::Uuid;
 
 use super::data::{self, Data};
 use super::directory::{self, Directory};
 use super::form::Ways;
+use super::listen::{listen, listen_for_kafka, listeners};
 use super::registration::{Belonging, Retired};
 use super::running::{Addresses, Process, Running};
 use super::upkeep::Upkeep;
 use super::{back, join, replicas};
 use crate::admin_http::{self, AdminState, Readiness};
-use crate::auth::AllowAll;
-use crate::config::{KafkaListen, Settings};
+use crate::auth::Authorizer;
+use crate::config::Settings;
 use crate::facade::{Broker, CLIENT_LISTENER};
 use crate::forward::Forwarding;
 use crate::group::{self, Groups};
 use crate::grpc;
 use crate::kafka;
-use crate::limits::{ACCEPT_BACKLOG, DIRECTORY_LOOK_INTERVAL, DIRECTORY_WAIT};
+use crate::limits::{DIRECTORY_LOOK_INTERVAL, DIRECTORY_WAIT};
 use crate::memory::Memory;
 use crate::metadata::MetadataHandle;
 use crate::metrics::Metrics;
 use crate::net::{Incoming, Places};
-use crate::peers::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners, Peers};
+use crate::peers::{Listeners, Peers};
 use crate::secret::Secret;
 use crate::standing::{Admission, Member, Standing, Station};
 use crate::tier::store::StoreMetrics;
@@ -336,7 +336,7 @@ pub(super) struct Opened {
 
 impl Opened {
     /// Serves clients.
-    pub(super) async fn serve(self) -> anyhow::Result<Running> {
+    pub(super) async fn serve(self, authorizer: Box<dyn Authorizer>) -> anyhow::Result<Running> {
         let Opened {
             base,
             data,
@@ -368,7 +368,7 @@ impl Opened {
             groups: Groups::default(),
             forwarding,
             clock: data.clock,
-            authorizer: Box::new(AllowAll),
+            authorizer,
             draining: process.draining.subscribe(),
             shared: Default::default(),
         });
@@ -448,62 +448,4 @@ impl Opened {
             disk: data.disk,
         })
     }
-}
-
-fn listen(name: &str, address: SocketAddr) -> anyhow::Result<(TcpListener, SocketAddr)> {
-    let bind = || {
-        let socket = match address {
-            SocketAddr::V4(_) => TcpSocket::new_v4()?,
-            SocketAddr::V6(_) => TcpSocket::new_v6()?,
-        };
-        // As `TcpListener::bind` does it: what is left of old connections is not in the way.
-        #[cfg(unix)]
-        socket.set_reuseaddr(true)?;
-        socket.bind(address)?;
-        socket.listen(ACCEPT_BACKLOG)
-    };
-    let listener = bind().with_context(|| {
-        format!("cannot listen on {address} for {name} connections; does another broker run there?")
-    })?;
-    let address = listener.local_addr()?;
-    Ok((listener, address))
-}
-
-fn listen_for_kafka(kafka: KafkaListen) -> anyhow::Result<Option<(TcpListener, SocketAddr)>> {
-    match kafka {
-        KafkaListen::Off => Ok(None),
-        KafkaListen::At(address) => listen("Kafka", address).map(Some),
-        KafkaListen::IfFree(address) => Ok(listen("Kafka", address)
-            .inspect_err(|error| {
-                tracing::warn!(
-                    error = format!("{error:#}"),
-                    "Kafka clients are not served; set listen.kafka to another address, or to none"
-                );
-            })
-            .ok()),
-    }
-}
-
-/// Where others are told to connect, by the name of the listener.
-fn listeners(settings: &Settings, bound: &Addresses) -> Listeners {
-    let listen = &settings.listen;
-    let at = |bound: SocketAddr| match &listen.advertised {
-        Some(address) => {
-            let host = address.rsplit_once(':').map_or("", |(host, _)| host);
-            format!("{host}:{}", bound.port())
-        }
-        None if bound.ip().is_unspecified() => format!("localhost:{}", bound.port()),
-        None => bound.to_string(),
-    };
-    let client = listen.advertised.clone();
-    let kafka = bound.kafka.map(at);
-    let listeners = [
-        (CLIENT_LISTENER, client.or_else(|| Some(at(bound.client)))),
-        (KAFKA_LISTENER, listen.kafka_advertised.clone().or(kafka)),
-        (INTERNAL_LISTENER, bound.internal.map(at)),
-    ];
-    let known = listeners.into_iter();
-    known
-        .filter_map(|(name, address)| Some((name.to_owned(), address?)))
-        .collect()
 }

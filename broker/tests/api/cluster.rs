@@ -210,6 +210,11 @@ async fn a_killed_cluster_of_level_5_comes_back_with_its_racks() {
     );
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_killed_cluster_of_level_6_brings_its_offline_replica_back() {
+    comes_back("data-0.1-level-6").await;
+}
+
 /// Starts the three brokers of a fixture, and reads their records and their group.
 async fn comes_back(cluster: &str) -> Vec<Harness> {
     let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("{cluster}/{broker}")));
@@ -237,7 +242,7 @@ async fn comes_back(cluster: &str) -> Vec<Harness> {
 }
 
 /// Leaves a data directory as a power cut does: the host has booted since, and the broker was not stopped.
-fn lose_power(dir: &Path, broker: BrokerId) {
+pub(super) fn lose_power(dir: &Path, broker: BrokerId) {
     let disk = Arc::new(OsDisk::open(dir).unwrap());
     let mut identity = Identity::open(disk, StorageId(Uuid::new_v4()), "an earlier boot").unwrap();
     let known = identity.incarnations()[0];
@@ -281,7 +286,7 @@ async fn after_a_power_cut_a_replicated_topic_comes_back_by_itself() {
 }
 
 /// Waits until these brokers vote, and no others.
-async fn votes(harness: &Harness, brokers: [u32; 3]) {
+pub(super) async fn votes(harness: &Harness, brokers: [u32; 3]) {
     let voting = async {
         loop {
             let voters = harness.broker.facade().metadata.quorum().voters;
@@ -337,4 +342,41 @@ async fn a_backup_from_before_the_growth_does_not_go_on_alone() {
     let failed = tokio::time::timeout(Duration::from_secs(60), failure.wait_for(Option::is_some));
     let why = failed.await.unwrap().unwrap().clone().unwrap();
     assert!(why.contains("from before they joined"), "{why}");
+}
+
+/// Waits until a broker has a finding.
+async fn finds(harness: &Harness, reason: FindingReason) -> Finding {
+    loop {
+        let mut findings = harness.broker.facade().all_findings().into_iter();
+        if let Some(finding) = findings.find(|finding| finding.reason == reason) {
+            assert_ne!(finding.remedy, "");
+            return finding;
+        }
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_broker_that_goes_shows_in_the_findings() {
+    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+    votes(&brokers[0], [1, 2, 3]).await;
+    let strict = v1::TopicConfig {
+        min_in_sync_replicas: Some(3),
+        ..v1::TopicConfig::default()
+    };
+    brokers[0].create_with("strict", 1, strict).await.unwrap();
+    brokers[0].create("usual", 1).await;
+    brokers[0].create_replicated("lone", 3, 1).await;
+
+    brokers.remove(2).broker.stop().await.unwrap();
+    for (reason, subject) in [
+        (FindingReason::BrokerFenced, "broker-2"),
+        (FindingReason::NoLeader, "default/lone"),
+        (FindingReason::TooFewInSync, "default/strict"),
+        (FindingReason::ReplicasBehind, "default/usual"),
+    ] {
+        assert_eq!(finds(&brokers[0], reason).await.subject, subject);
+    }
+    brokers.remove(1).broker.stop().await.unwrap();
+    finds(&brokers[0], FindingReason::QuorumLost).await;
 }

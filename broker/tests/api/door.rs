@@ -1,12 +1,20 @@
 //! Any of three brokers is the door to the whole cluster, for clients that know nothing of leaders.
 
+use std::time::Duration;
+
+use headwater_broker::auth::Principal;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_proto::v1::subscribe_response::Message;
+use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use kafka_protocol::messages::fetch_request::FetchPartition;
+use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic;
 use kafka_protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
-use kafka_protocol::messages::{FetchRequest, OffsetForLeaderEpochRequest, TopicName};
+use kafka_protocol::messages::{
+    DescribeConfigsRequest, FetchRequest, GroupId, OffsetFetchRequest, OffsetForLeaderEpochRequest,
+    TopicName,
+};
 use tokio_stream::StreamExt as _;
 
 use super::cluster::{own, start, wait};
@@ -236,4 +244,85 @@ async fn a_kafka_client_that_knows_one_address_reaches_the_whole_cluster() {
             assert!(end.end_offset >= high_watermark);
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_forwarded_fetch_holds_memory_for_its_answer_from_the_start() {
+    let mut brokers = three().await;
+    let door = brokers[0].broker.facade().clone();
+    let leads = |topic| {
+        door.get_topic(&Principal::anonymous(), topic)
+            .unwrap()
+            .partitions[0]
+            .leader
+            == Some(own(&brokers[0]))
+    };
+    let topic = ["t0", "t1"]
+        .into_iter()
+        .find(|topic| !leads(topic))
+        .unwrap();
+    let mut kafka = Client::connect(&brokers[0]).await;
+    let mut waits = tokio::spawn(async move { fetch(&mut kafka, topic, 0, 30_000).await });
+    while door.memory.answers.used_bytes() < 1 << 20 {
+        let ended = tokio::time::timeout(Duration::from_millis(10), &mut waits).await;
+        assert!(ended.is_err(), "it held nothing while it waited");
+    }
+    brokers[0].produce(topic, 0, &["x"]).await;
+    assert_eq!(waits.await.unwrap().0, 1);
+}
+
+/// Else a consumer that begins at the end skips what was written before it saw the partition.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_broker_tells_a_kafka_group_the_start_of_an_added_partition() {
+    let mut brokers = three().await;
+    let first = &mut brokers[0];
+    first.create_replicated("few", 1, 1).await;
+    let commit = message!(CommitOffsetsRequest {
+        group: "g",
+        offsets: [message!(GroupOffset { topic: "few" })]
+    });
+    GroupServiceClient::new(first.channel.clone())
+        .commit_offsets(commit)
+        .await
+        .unwrap();
+    let mask = prost_types::FieldMask {
+        paths: vec!["partitions".to_owned()],
+    };
+    let grow = message!(UpdateTopicRequest {
+        topic: message!(Topic {
+            name: "few",
+            partitions: 2
+        }),
+        update_mask: mask
+    });
+    first.topics.update_topic(grow).await.unwrap();
+    let revision = first.broker.image().revision();
+    for harness in &brokers {
+        wait(harness, "few", |_| {
+            harness.broker.image().revision() >= revision
+        })
+        .await;
+        harness.broker.facade().metadata.carried_out().await;
+    }
+    for harness in &brokers {
+        let topic = OffsetFetchRequestTopic::default()
+            .with_name(TopicName("few".into()))
+            .with_partition_indexes(vec![1]);
+        let request = OffsetFetchRequest::default()
+            .with_group_id(GroupId("g".into()))
+            .with_topics(Some(vec![topic]));
+        let answer = Client::connect(harness).await.ask(7, &request).await;
+        assert_eq!(answer.topics[0].partitions[0].committed_offset, 0);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn kafka_clients_see_the_default_replication_factor_of_the_cluster() {
+    let brokers = three().await;
+    let broker = DescribeConfigsResource::default()
+        .with_resource_type(4)
+        .with_configuration_keys(Some(vec!["default.replication.factor".into()]));
+    let request = DescribeConfigsRequest::default().with_resources(vec![broker]);
+    let answer = Client::connect(&brokers[0]).await.ask(4, &request).await;
+    assert_eq!(answer.results[0].configs[0].value.as_deref(), Some("3"));
 }

@@ -2,6 +2,7 @@
 
 mod client;
 mod codes;
+mod epochs;
 mod frames;
 
 use bytes::Bytes;
@@ -16,8 +17,7 @@ use kafka_protocol::messages::{
 use kafka_protocol::protocol::StrBytes;
 use uuid::Uuid;
 
-use self::client::topic_name;
-pub(super) use self::client::{Client, produce};
+pub(super) use self::client::{Client, produce, topic_name};
 use super::{Harness, batch};
 
 const LISTEN: (&str, &str) = ("listen.kafka", "127.0.0.1:0");

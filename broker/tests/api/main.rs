@@ -1,5 +1,14 @@
 //! The public API against a whole broker in this process, over a real socket.
 
+/// A request with these fields, and defaults for the others.
+macro_rules! message {
+    ($name:ident { $($field:ident: $value:expr),* }) => {{
+        #[allow(clippy::needless_update, reason = "some have no other fields")]
+        v1::$name { $($field: $value.into(),)* ..Default::default() }
+    }};
+}
+
+mod authorization;
 mod bad_input;
 #[path = "../chart/mod.rs"]
 mod chart;
@@ -18,6 +27,7 @@ mod operations;
 #[path = "../../../e2e/src/port.rs"]
 pub mod port;
 mod produce;
+mod repair;
 mod restore;
 #[path = "../s3_server/mod.rs"]
 mod s3_server;
@@ -75,7 +85,10 @@ impl Harness {
     ) -> Harness {
         let mut settings = broker_settings(dir.path(), settings).unwrap();
         change(&mut settings);
-        let broker = headwater_broker::start(settings).await.unwrap();
+        Harness::of(dir, headwater_broker::start(settings).await.unwrap()).await
+    }
+
+    async fn of(dir: TempDir, broker: Running) -> Harness {
         let address = format!("http://{}", broker.client_address());
         let channel = Channel::from_shared(address)
             .unwrap()
@@ -132,6 +145,16 @@ impl Harness {
             .into_inner()
             .topic
             .unwrap())
+    }
+
+    async fn create_replicated(&mut self, name: &str, partitions: i32, replication_factor: i32) {
+        let topic = message!(Topic {
+            name: name,
+            partitions: partitions,
+            replication_factor: replication_factor
+        });
+        let request = message!(CreateTopicRequest { topic: topic });
+        self.topics.create_topic(request).await.unwrap();
     }
 
     /// Appends plain records to one partition and returns the first one's offset.

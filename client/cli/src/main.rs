@@ -48,8 +48,8 @@ fn main() -> ExitCode {
         }
     };
     let outcome = runtime.block_on(run(command, &session));
-    // A thread that waits for stdin must not hold up the end.
-    runtime.shutdown_background();
+    // Threads that wait for stdin or for a quorum must neither hold up the end nor lose the runtime's timers.
+    std::mem::forget(runtime);
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) if failure.is_broken_pipe() => ExitCode::SUCCESS,

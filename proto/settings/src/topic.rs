@@ -29,6 +29,8 @@ pub struct Setting {
     pub flags: &'static [&'static str],
     /// Where it stands in the `spec` of the resource `Topic`, and in `topicDefaults` of a `Cluster` that has the field.
     pub field: &'static str,
+    /// Its name for Kafka clients, if Kafka has the same setting.
+    pub kafka: Option<&'static str>,
     /// The feature level of the cluster from which it can be given: older brokers would drop it.
     pub level: u32,
 }
@@ -45,6 +47,7 @@ macro_rules! topic_settings {
                 default: "7d",
                 flags: &["retention"],
                 field: "retention.time",
+                kafka: Some("retention.ms"),
                 level: 1,
             }
             retention_bytes: Retention = 2, "The oldest segments are deleted while a partition is larger than this." {
@@ -53,6 +56,7 @@ macro_rules! topic_settings {
                 default: "unlimited",
                 flags: &["retention-bytes"],
                 field: "retention.size",
+                kafka: Some("retention.bytes"),
                 level: 1,
             }
             segment_bytes: u64 = 3, "Size at which a new segment is started." {
@@ -62,6 +66,7 @@ macro_rules! topic_settings {
                 default: "128MiB",
                 flags: &["segment-bytes"],
                 field: "config.segment_bytes",
+                kafka: Some("segment.bytes"),
                 level: 1,
             }
             segment_ms: u64 = 4, "Age at which a new segment is started." {
@@ -71,6 +76,7 @@ macro_rules! topic_settings {
                 default: "1d",
                 flags: &["segment-age"],
                 field: "config.segment_time",
+                kafka: Some("segment.ms"),
                 level: 1,
             }
             durability: Durability = 5, "fsync acknowledges a batch once it is on disk, replicated once it is in the page cache." {
@@ -79,6 +85,7 @@ macro_rules! topic_settings {
                 default: "fsync",
                 flags: &["durability"],
                 field: "durability",
+                kafka: None,
                 level: 1,
             }
             compression: Compression = 6, "Codec for batches that the broker builds from plain records." {
@@ -87,6 +94,7 @@ macro_rules! topic_settings {
                 default: "none",
                 flags: &["compression"],
                 field: "compression",
+                kafka: None,
                 level: 1,
             }
             message_bytes_max: u32 = 7, "Maximum batch size after compression." {
@@ -95,6 +103,7 @@ macro_rules! topic_settings {
                 default: "1MiB",
                 flags: &["message-bytes-max"],
                 field: "maxMessageBytes",
+                kafka: Some("max.message.bytes"),
                 level: 1,
             }
             timestamp_ahead_ms_max: u64 = 8, "Records with a timestamp further ahead of the leader's clock are refused." {
@@ -103,6 +112,7 @@ macro_rules! topic_settings {
                 default: "1h",
                 flags: &["timestamp-ahead-max"],
                 field: "config.timestamp_ahead_max",
+                kafka: Some("message.timestamp.after.max.ms"),
                 level: 1,
             }
             min_in_sync_replicas: u32 = 9, "Writes with acks=all are refused while fewer replicas than this are in sync." {
@@ -111,6 +121,7 @@ macro_rules! topic_settings {
                 default: "1",
                 flags: &["min-in-sync-replicas"],
                 field: "minInSyncReplicas",
+                kafka: Some("min.insync.replicas"),
                 level: 1,
             }
             tiering: bool = 10, "Upload the sealed segments of a topic, if the broker has a tier." {
@@ -119,6 +130,7 @@ macro_rules! topic_settings {
                 default: "true",
                 flags: &["tiering"],
                 field: "tiering",
+                kafka: Some("remote.storage.enable"),
                 level: 2,
             }
             local_retention_ms: Retention = 11, "Local copies of uploaded segments are deleted after this time." {
@@ -127,6 +139,7 @@ macro_rules! topic_settings {
                 default: "1d",
                 flags: &["local-retention", "local-retention-time"],
                 field: "localRetention.time",
+                kafka: Some("local.retention.ms"),
                 level: 2,
             }
             local_retention_bytes: Retention = 12, "Local copies of uploaded segments are deleted, oldest first, until the partition is below this size." {
@@ -135,6 +148,7 @@ macro_rules! topic_settings {
                 default: "unlimited",
                 flags: &["local-retention-bytes"],
                 field: "localRetention.size",
+                kafka: Some("local.retention.bytes"),
                 level: 2,
             }
             cleanup_policy: CleanupPolicy = 13, "delete and compact_and_delete apply retention. compact keeps all records, because compaction is not implemented." {
@@ -143,6 +157,7 @@ macro_rules! topic_settings {
                 default: "delete",
                 flags: &["cleanup-policy"],
                 field: "config.cleanup_policy",
+                kafka: Some("cleanup.policy"),
                 level: 3,
             }
         }

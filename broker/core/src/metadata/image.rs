@@ -222,13 +222,17 @@ impl Image {
 
     /// Settings in force of a topic. `own` are a broker's defaults, which count where the cluster keeps none.
     pub fn effective(&self, topic: &Topic, own: &EffectiveConfig) -> EffectiveConfig {
-        let effective = match &self.topic_defaults {
-            Some(defaults) => topic.config.effective(&defaults.config.effective(own)),
-            None => topic.config.effective(own),
-        };
         EffectiveConfig {
             min_in_sync_replicas: topic.min_in_sync(),
-            ..effective
+            ..topic.config.effective(&self.default_config(own))
+        }
+    }
+
+    /// The settings of a topic that sets none: the cluster's defaults, or else the broker's `own`.
+    pub fn default_config(&self, own: &EffectiveConfig) -> EffectiveConfig {
+        match &self.topic_defaults {
+            Some(defaults) => defaults.config.effective(own),
+            None => own.clone(),
         }
     }
 

@@ -35,8 +35,7 @@ impl Fetch {
 
     /// The same by what the leader's log shows.
     pub fn divergence_in(&self, view: &LogView) -> Option<Diverged> {
-        let last = self.last_epoch.min(view.last_epoch());
-        let known = last.and_then(|last| view.epoch_end(last));
+        let known = self.last_epoch.and_then(|last| view.epoch_end(last));
         let starts = (view.log_start(), view.copy_start());
         self.compare(known, starts, view.end())
     }

@@ -56,7 +56,8 @@ fn sequences_go_on_without_a_gap_and_wrap() {
     assert_eq!(
         log.check_producer(&of(1, 0, 7, 1), NOW),
         ProducerCheck::Unknown {
-            may_have_expired: false
+            may_have_expired: false,
+            has_room: true
         }
     );
     append(&mut log, &of(1, 0, 0, 3), NOW);
@@ -116,7 +117,10 @@ fn only_a_producer_idle_for_fifteen_minutes_gives_way() {
     assert_eq!(log.check_producer(&of(10, 0, 0, 1), now), full);
     now.wall_ms += 1;
     append(&mut log, &of(10, 0, 0, 1), now);
-    let unknown = |may_have_expired| ProducerCheck::Unknown { may_have_expired };
+    let unknown = |may_have_expired| ProducerCheck::Unknown {
+        may_have_expired,
+        has_room: false,
+    };
     let check = |log: &Log, id| log.check_producer(&of(id, 0, 1, 1), now);
     assert_eq!(check(&log, 0), unknown(true));
     assert_eq!(check(&log, 11), unknown(false));

@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::future::{join_all, select_all};
 use headwater_core::ids::BrokerId;
-use headwater_record::Offset;
 use tokio::time::Instant;
 
 use super::super::{Broker, Route};
@@ -60,16 +59,12 @@ impl Broker {
                     };
                     parts.entry(leader).or_default().push((place, entry));
                 }
-                Err(error) => {
-                    answers[place] = Some(FetchedPartition {
-                        bounds: None,
-                        next_offset: Offset::ZERO,
-                        result: Err(error),
-                    });
-                }
+                Err(error) => answers[place] = Some(FetchedPartition::failed(error)),
             }
         }
-        let bytes_max = request.bytes_max / parts.len();
+        let bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
+        let (bytes_max, mut memory) = self.memory.answers.take(bytes_max);
+        let bytes_max = bytes_max / parts.len();
         let terms = |wait| ReadTerms {
             bytes_min: if wait == Duration::ZERO {
                 0
@@ -104,7 +99,6 @@ impl Broker {
                         answers[*place] = Some(fetched);
                     }
                 }
-                let (_, mut memory) = self.memory.answers.take(bytes);
                 memory.keep(bytes);
                 return (answers.into_iter().flatten().collect(), memory);
             }

@@ -3,13 +3,21 @@
 use headwater_core::group::{
     Answer, CommittedOffset, GroupDescription, GroupKey, Progress, Refusal, Request,
 };
+use headwater_core::ids::TopicId;
 use headwater_log::PartitionKey;
 
-use crate::auth::Principal;
+use crate::auth::{Principal, Resource};
 use crate::error::BrokerError;
 use crate::facade::Broker;
 
 impl Broker {
+    /// Whether a partition is of a topic that the principal may not see.
+    pub(super) fn hides(&self, principal: &Principal, key: PartitionKey) -> bool {
+        let image = self.image();
+        let topic = image.topic_by_id(TopicId(key.topic));
+        topic.is_some_and(|topic| !self.may_describe(principal, Resource::Topic(&topic.name)))
+    }
+
     /// Everything that its coordinator knows of a group.
     pub async fn describe_group(
         &self,
@@ -17,7 +25,12 @@ impl Broker {
         group: &GroupKey,
     ) -> Result<GroupDescription, BrokerError> {
         match self.ask_group(principal, group, Request::Describe).await? {
-            Answer::Group(group) => Ok(*group),
+            Answer::Group(mut group) => {
+                group
+                    .offsets
+                    .retain(|(key, _)| !self.hides(principal, *key));
+                Ok(*group)
+            }
             other => unreachable!("a description is answered with {other:?}"),
         }
     }
@@ -42,7 +55,10 @@ impl Broker {
     ) -> Result<Vec<(PartitionKey, Progress)>, BrokerError> {
         let request = Request::FetchOffsets { partitions };
         match self.ask_group(principal, group, request).await? {
-            Answer::Offsets(offsets) => Ok(offsets),
+            Answer::Offsets(mut offsets) => {
+                offsets.retain(|(key, _)| !self.hides(principal, *key));
+                Ok(offsets)
+            }
             other => unreachable!("offsets are answered with {other:?}"),
         }
     }

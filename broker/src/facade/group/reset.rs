@@ -58,7 +58,12 @@ impl Broker {
             let Some(topic) = image.topic_by_id(TopicId(key.topic)) else {
                 continue;
             };
-            let partition = self.way_of(principal, topic, key.index as i32)?;
+            let partition = self.way(
+                principal,
+                Action::Consume,
+                topic.name.as_str(),
+                key.index as i32,
+            )?;
             let from = progress.committed().map(|committed| committed.offset);
             let to = self.target(&partition, from, to).await;
             resets.push(Reset {

@@ -63,6 +63,7 @@ impl Broker {
                 known.entry(*partition).or_default().0 = Some(member.id.clone());
             }
         }
+        known.retain(|key, _| !self.hides(principal, *key));
         let mut partitions = Vec::new();
         for (key, (member, committed)) in known {
             let image = self.image();

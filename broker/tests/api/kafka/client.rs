@@ -14,7 +14,7 @@ pub(in super::super) struct Client {
     next_id: i32,
 }
 
-pub(super) fn topic_name(name: &str) -> TopicName {
+pub(in super::super) fn topic_name(name: &str) -> TopicName {
     TopicName(StrBytes::from_string(name.to_owned()))
 }
 

@@ -9,15 +9,18 @@ use kafka_protocol::messages::offset_commit_request::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use kafka_protocol::messages::{
-    CreatePartitionsRequest, DeleteRecordsRequest, GroupId, JoinGroupRequest, OffsetCommitRequest,
+    CreatePartitionsRequest, DeleteRecordsRequest, DescribeGroupsRequest, GroupId,
+    JoinGroupRequest, OffsetCommitRequest, OffsetDeleteRequest,
 };
 
 use super::*;
 
 const OFFSET_OUT_OF_RANGE: i16 = 1;
+const COORDINATOR_NOT_AVAILABLE: i16 = 15;
 const UNKNOWN_MEMBER_ID: i16 = 25;
 const INVALID_PARTITIONS: i16 = 37;
 const INVALID_REPLICATION_FACTOR: i16 = 38;
+const GROUP_ID_NOT_FOUND: i16 = 69;
 
 /// Applications tell by this code that another instance has added the partitions first.
 #[tokio::test]
@@ -73,15 +76,7 @@ async fn setting_the_offsets_of_an_active_group_is_unknown_member() {
     let (mut harness, mut kafka) = start(&[("groups.first_rebalance_delay", "0s")]).await;
     harness.create("t", 1).await;
     let group = GroupId("workers".into());
-    let join = JoinGroupRequest::default()
-        .with_group_id(group.clone())
-        .with_session_timeout_ms(60_000)
-        .with_rebalance_timeout_ms(60_000)
-        .with_protocol_type("connect".into())
-        .with_protocols(vec![
-            JoinGroupRequestProtocol::default().with_name("default".into()),
-        ]);
-    assert_eq!(kafka.ask(3, &join).await.error_code, 0);
+    assert_eq!(kafka.ask(3, &join(&group)).await.error_code, 0);
     let topic = OffsetCommitRequestTopic::default()
         .with_name(topic_name("t"))
         .with_partitions(vec![OffsetCommitRequestPartition::default()]);
@@ -90,4 +85,37 @@ async fn setting_the_offsets_of_an_active_group_is_unknown_member() {
         .with_topics(vec![topic]);
     let code = kafka.ask(8, &commit).await.topics[0].partitions[0].error_code;
     assert_eq!(code, UNKNOWN_MEMBER_ID);
+}
+
+fn join(group: &GroupId) -> JoinGroupRequest {
+    let protocol = JoinGroupRequestProtocol::default().with_name("default".into());
+    JoinGroupRequest::default()
+        .with_group_id(group.clone())
+        .with_session_timeout_ms(60_000)
+        .with_rebalance_timeout_ms(60_000)
+        .with_protocol_type("connect".into())
+        .with_protocols(vec![protocol])
+}
+
+/// Java's consumer throws at any code that is not the coordinator's.
+#[tokio::test]
+async fn a_member_that_waits_at_a_stopping_broker_looks_for_another_coordinator() {
+    let (harness, mut first) = start(&[("groups.first_rebalance_delay", "0s")]).await;
+    let group = GroupId("workers".into());
+    assert_eq!(first.ask(3, &join(&group)).await.error_code, 0);
+    // It waits for the first one to join again.
+    let mut second = Client::connect(&harness).await;
+    let id = second.send(3, &join(&group)).await;
+    let describe = DescribeGroupsRequest::default().with_groups(vec![group]);
+    while first.ask(5, &describe).await.groups[0].members.len() < 2 {}
+    harness.broker.stop().await.unwrap();
+    let answer = second.answer::<JoinGroupRequest>(3, id).await;
+    assert_eq!(answer.error_code, COORDINATOR_NOT_AVAILABLE);
+}
+
+#[tokio::test]
+async fn deleting_offsets_of_an_unknown_group_fails_as_a_whole() {
+    let (_harness, mut kafka) = start(&[]).await;
+    let request = OffsetDeleteRequest::default().with_group_id(GroupId("nobody".into()));
+    assert_eq!(kafka.ask(0, &request).await.error_code, GROUP_ID_NOT_FOUND);
 }

@@ -1,10 +1,17 @@
 //! Frames that are no requests, or too much of one.
 
-use kafka_protocol::messages::{ApiVersionsRequest, MetadataRequest};
+use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
+use kafka_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequestGroup, OffsetFetchRequestTopics,
+};
+use kafka_protocol::messages::{
+    ApiVersionsRequest, DescribeConfigsRequest, DescribeGroupsRequest, GroupId, MetadataRequest,
+    OffsetFetchRequest,
+};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::client::Client;
-use super::start;
+use super::{metadata, start, topic_name};
 
 /// What a connection gets back for these bytes until it is closed.
 async fn answer_to(harness: &crate::Harness, bytes: &[u8]) -> Vec<u8> {
@@ -64,4 +71,36 @@ async fn a_broker_that_stops_answers_what_it_has_and_closes() {
     kafka.ask(12, &request).await;
     harness.broker.stop().await.unwrap();
     assert_eq!(kafka.stream.read(&mut [0]).await.unwrap(), 0);
+}
+
+#[tokio::test]
+async fn a_name_that_is_repeated_is_answered_once() {
+    const TIMES: usize = 20;
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create("t", 1).await;
+    assert_eq!(
+        metadata(&mut kafka, Some(&["t"; TIMES])).await.topics.len(),
+        1
+    );
+
+    let topic = DescribeConfigsResource::default()
+        .with_resource_type(2)
+        .with_resource_name("t".into());
+    let request = DescribeConfigsRequest::default().with_resources(vec![topic; TIMES]);
+    assert_eq!(kafka.ask(4, &request).await.results.len(), 1);
+
+    let group = GroupId("g".into());
+    let request = DescribeGroupsRequest::default().with_groups(vec![group.clone(); TIMES]);
+    assert_eq!(kafka.ask(5, &request).await.groups.len(), 1);
+
+    let topic = OffsetFetchRequestTopics::default()
+        .with_name(topic_name("t"))
+        .with_partition_indexes(vec![0; TIMES]);
+    let group = OffsetFetchRequestGroup::default()
+        .with_group_id(group)
+        .with_topics(Some(vec![topic; TIMES]));
+    let request = OffsetFetchRequest::default().with_groups(vec![group; TIMES]);
+    let groups = kafka.ask(8, &request).await.groups;
+    let topics = groups.iter().flat_map(|group| &group.topics);
+    assert_eq!(topics.flat_map(|topic| &topic.partitions).count(), 1);
 }

@@ -15,10 +15,15 @@ use crate::metadata::parts::Partition;
 use crate::metadata::refused::Refused;
 
 impl Image {
+    /// The replication factor of a new topic that asks for none.
+    pub fn default_replication_factor(&self) -> u32 {
+        (self.staying_brokers().count() as u32).clamp(1, REPLICATION_FACTOR_DEFAULT)
+    }
+
     pub(super) fn replication_factor(&self, asked: Option<u32>) -> Result<u32, Refused> {
         let brokers = self.staying_brokers().count();
         match asked {
-            None => Ok(REPLICATION_FACTOR_DEFAULT.min(brokers as u32).max(1)),
+            None => Ok(self.default_replication_factor()),
             Some(asked) if asked == 0 || asked > REPLICATION_FACTOR_MAX => {
                 let allowed = format!("give 1 to {REPLICATION_FACTOR_MAX}");
                 Err(invalid("replication_factor", &asked.to_string(), &allowed))

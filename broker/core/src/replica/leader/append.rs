@@ -148,8 +148,16 @@ impl Leader {
             ProducerCheck::Fenced { current_epoch } => {
                 return Err(Refusal::Fenced { current_epoch });
             }
-            ProducerCheck::Unknown { may_have_expired } => {
+            ProducerCheck::Unknown {
+                may_have_expired,
+                has_room,
+            } => {
                 check_forgotten(append, may_have_expired)?;
+                // Its first batch may have been refused for the same reason, and must not be overtaken.
+                if !has_room {
+                    let max = local.config.log.producers_max;
+                    return Err(Refusal::TooManyProducers { max });
+                }
             }
             ProducerCheck::TooManyProducers { max } => {
                 return Err(Refusal::TooManyProducers { max });

@@ -95,3 +95,28 @@ fn a_new_producer_that_has_lost_its_first_batch_sends_it_again() {
     );
     assert_eq!(send(DuplicateIf::SameBytes), Err(Refusal::UnknownProducer));
 }
+
+#[test]
+fn a_second_batch_does_not_overtake_a_first_that_found_no_room() {
+    let mut config = config(Durability::Replicated);
+    config.log.producers_max = 1;
+    let mut bench = Bench::open(Arc::new(SimDisk::new(1)), config);
+    bench.turn([lead()]);
+    let mut send = |after_ms, id, base_sequence| {
+        bench.now.wall_ms += after_ms;
+        let producer = ProducerIdentity {
+            id,
+            epoch: 0,
+            base_sequence,
+        };
+        let request = Append {
+            duplicate_if: DuplicateIf::SameSequences,
+            ..bench.request(batch_of(1, Some(producer)))
+        };
+        bench.append(request).remove(0).1.map(drop)
+    };
+    // Producer 5 expires, so that any lower id may have been here before.
+    assert_eq!((send(0, 5, 0), send(3_600_000, 6, 0)), (Ok(()), Ok(())));
+    let full = Err(Refusal::TooManyProducers { max: 1 });
+    assert_eq!((send(0, 4, 0), send(0, 4, 1)), (full.clone(), full));
+}

@@ -1,0 +1,37 @@
+//! Consumers validate their positions by leader epoch. An undefined answer makes them reset, and skip records.
+
+use kafka_protocol::messages::OffsetForLeaderEpochRequest;
+use kafka_protocol::messages::offset_for_leader_epoch_request::{
+    OffsetForLeaderPartition, OffsetForLeaderTopic,
+};
+
+use super::*;
+
+/// The answers for epochs 0 to 4.
+async fn epoch_ends(harness: &Harness) -> Vec<(i32, i64)> {
+    let partitions =
+        (0..5).map(|epoch| OffsetForLeaderPartition::default().with_leader_epoch(epoch));
+    let topic = OffsetForLeaderTopic::default()
+        .with_topic(topic_name("t"))
+        .with_partitions(partitions.collect());
+    let request = OffsetForLeaderEpochRequest::default().with_topics(vec![topic]);
+    let answer = Client::connect(harness).await.ask(4, &request).await;
+    let ends = answer.topics[0].partitions.iter();
+    ends.map(|end| (end.leader_epoch, end.end_offset)).collect()
+}
+
+#[tokio::test]
+async fn every_epoch_that_has_begun_has_an_end_though_it_has_no_records() {
+    const UNDEFINED: (i32, i64) = (-1, -1);
+    let (mut harness, _) = start(&[]).await;
+    harness.create("t", 1).await;
+    assert_eq!(epoch_ends(&harness).await[..2], [(0, 0), UNDEFINED]);
+    // Each start begins an epoch.
+    let mut harness = harness.restart(&[LISTEN]).await;
+    harness.produce("t", 0, &["a", "b"]).await;
+    let harness = harness.restart(&[LISTEN]).await.restart(&[LISTEN]).await;
+    assert_eq!(
+        epoch_ends(&harness).await,
+        [(0, 0), (1, 2), (1, 2), (3, 2), UNDEFINED]
+    );
+}

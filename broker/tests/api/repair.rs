@@ -1,0 +1,171 @@
+//! A replica with a damaged disk costs no record while other replicas are sound.
+
+use std::fs;
+use std::os::unix::fs::FileExt as _;
+use std::path::PathBuf;
+
+use futures::future::join_all;
+use headwater_broker::auth::Principal;
+use headwater_broker::findings::FindingReason;
+use headwater_core::ids::PartitionIdx;
+use headwater_core::metadata::{Partition, REPAIR_LEVEL, Topic};
+use headwater_log::Log;
+
+use super::cluster::{empty, lose_power, own, start, votes, wait};
+use super::old_data::{copy, fixture};
+use super::*;
+
+const VALUES: [&str; 3] = ["first", "second", "third"];
+
+/// Adds topic `t` with a batch for each of `VALUES`. The place of its leader among the brokers.
+async fn fill(brokers: &mut [Harness]) -> usize {
+    brokers[0].create("t", 1).await;
+    all_in_sync(brokers).await;
+    for value in VALUES {
+        brokers[0].produce("t", 0, &[value]).await;
+    }
+    let leader = partition(&brokers[0]).leader;
+    brokers
+        .iter()
+        .position(|broker| Some(own(broker)) == leader)
+        .unwrap()
+}
+
+async fn all_in_sync(brokers: &[Harness]) {
+    for broker in brokers {
+        wait(broker, "t", |partition| partition.isr.len() == 3).await;
+    }
+}
+
+fn topic(harness: &Harness) -> Topic {
+    harness
+        .broker
+        .facade()
+        .get_topic(&Principal::anonymous(), "t")
+        .unwrap()
+}
+
+fn partition(harness: &Harness) -> Partition {
+    topic(harness).partitions.remove(0)
+}
+
+fn segment(harness: &Harness) -> PathBuf {
+    let log = Log::dir(topic(harness).id.partition(PartitionIdx(0)));
+    harness
+        .dir
+        .path()
+        .join(log)
+        .join("00000000000000000000.log")
+}
+
+/// Changes one byte of the second value. Whether the file holds it.
+fn damage(path: &Path) -> bool {
+    let bytes = fs::read(path).unwrap();
+    let at = bytes.windows(6).position(|some| some == b"second");
+    let file = fs::OpenOptions::new().write(true).open(path).unwrap();
+    at.is_some_and(|at| file.write_all_at(b"x", at as u64).is_ok())
+}
+
+fn has(harness: &Harness, reason: FindingReason) -> bool {
+    let findings = harness.broker.facade().findings.list();
+    findings.iter().any(|finding| finding.reason == reason)
+}
+
+/// Stops all brokers; their data directories.
+async fn stop(brokers: Vec<Harness>) -> Vec<TempDir> {
+    let stopped = brokers
+        .into_iter()
+        .map(|Harness { dir, broker, .. }| async {
+            broker.stop().await.unwrap();
+            dir
+        });
+    join_all(stopped).await
+}
+
+/// The cluster begins below the feature level of repairs.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_that_finds_damage_gives_way_and_is_rebuilt() {
+    let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("data-0.1-level-5/{broker}")));
+    let mut brokers = start(dirs.into()).await;
+    let leader = fill(&mut brokers).await;
+    let (path, before) = (segment(&brokers[leader]), partition(&brokers[leader]));
+    let sound = fs::read(&path).unwrap();
+    assert!(damage(&path));
+
+    let refused = brokers[leader].fetch("t", 0, offset(1)).await.unwrap();
+    assert_eq!(
+        refused.error.unwrap().reason,
+        "PARTITION_OFFLINE",
+        "a reader must not skip the range"
+    );
+    let is_back = |now: &Partition| now.leader != before.leader && now.isr.len() == 3;
+    for broker in &brokers {
+        wait(broker, "t", is_back).await;
+    }
+    assert_eq!(fs::read(&path).unwrap(), sound);
+    assert_eq!(brokers[leader].broker.image().feature_level(), REPAIR_LEVEL);
+    assert!(has(&brokers[leader], FindingReason::ReplicaRebuilt));
+    assert!(!has(&brokers[leader], FindingReason::DataLoss));
+    assert_eq!(brokers[leader].values("t", 0).await, VALUES);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_whose_log_does_not_open_gives_way_and_returns_after_a_restart() {
+    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+    // The files of a topic cannot be created while a file stands in the place of their directory.
+    let topics = brokers[0].dir.path().join("topics");
+    drop(fs::remove_dir(&topics));
+    fs::write(&topics, "").unwrap();
+    brokers[1].create("t", 1).await;
+    let broken = own(&brokers[0]);
+    assert_eq!(partition(&brokers[1]).replicas[0], broken, "it was to lead");
+    for broker in &brokers {
+        wait(broker, "t", |partition| partition.offline == [broken]).await;
+        broker.broker.facade().metadata.carried_out().await;
+    }
+    brokers[1].produce("t", 0, &VALUES).await;
+
+    let dirs = stop(brokers).await;
+    fs::remove_file(&topics).unwrap();
+    let mut brokers = start(dirs).await;
+    all_in_sync(&brokers).await;
+    assert_eq!(brokers[0].values("t", 0).await, VALUES);
+}
+
+/// Were it elected with a log that has become shorter, the other replica would cut its own to match.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_is_not_elected_after_a_power_cut_that_damaged_its_journal() {
+    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+    votes(&brokers[0], [1, 2, 3]).await;
+    brokers[0].create_replicated("t", 1, 2).await;
+    let (leader, follower) = (own(&brokers[0]), own(&brokers[2]));
+    let moved = message!(MovePartitionRequest {
+        topic: "t",
+        replicas: [leader.0 as i32, follower.0 as i32]
+    });
+    brokers[0].cluster.move_partition(moved).await.unwrap();
+    wait(&brokers[0], "t", |partition| {
+        partition.replicas == [leader, follower] && partition.moving_to.is_empty()
+    })
+    .await;
+    brokers.remove(2).broker.stop().await.unwrap();
+    wait(&brokers[0], "t", |partition| partition.isr == [leader]).await;
+    for value in VALUES {
+        brokers[0].produce("t", 0, &[value]).await;
+    }
+
+    let images = [0, 1].map(|number| {
+        let image = empty();
+        copy(brokers[number].dir.path(), image.path());
+        lose_power(image.path(), own(&brokers[number]));
+        image
+    });
+    let journals = fs::read_dir(images[0].path().join("journal")).unwrap();
+    let mut journals = journals.map(|entry| entry.unwrap().path());
+    assert!(journals.any(|journal| damage(&journal)));
+    stop(brokers).await;
+
+    let brokers = start(images.into()).await;
+    assert!(has(&brokers[0], FindingReason::JournalDamaged));
+    assert_eq!(partition(&brokers[0]).leader, None);
+}
