@@ -75,12 +75,13 @@ async fn keeps_what_it_has_acknowledged(brokers: usize) {
     let mut cluster = Cluster::start(brokers).await;
     let client = cluster.client().await;
     let load = Load::start(&client, Cluster::TOPIC, &mut rng);
-    let mut began = Vec::new();
+    let (mut began, mut promises) = (Vec::new(), Promises::default());
     for fault in Fault::CYCLE.into_iter().cycle().take(faults) {
         tokio::time::sleep(rng.random_range(Duration::ZERO..Duration::from_secs(1))).await;
-        began.push(fault.strike(&mut cluster, &mut rng).await);
+        began.push(fault.strike(&mut cluster, &mut promises, &mut rng).await);
     }
-    kept(&cluster, &client, load.finish().await, &began).await;
+    promises.merge(load.finish().await);
+    kept(&cluster, &client, promises, &began).await;
 }
 
 /// Says how long partitions were silent after each of some moments, and checks that all promises are kept.

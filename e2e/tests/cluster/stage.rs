@@ -122,6 +122,15 @@ impl Cluster {
         }
     }
 
+    /// Waits until a partition has committed an offset.
+    pub(crate) async fn commits(&self, partition: i32, offset: u64) {
+        let deadline = Instant::now() + PATIENCE;
+        while self.whole().await[partition as usize].high_watermark <= offset as i64 {
+            assert!(Instant::now() < deadline, "{offset} is not committed");
+            tokio::time::sleep(LOOK_INTERVAL).await;
+        }
+    }
+
     fn is_whole(&self, partition: &Partition) -> bool {
         self.brokers.contains_key(&partition.leader)
             && partition.replicas.len() == self.brokers.len()
