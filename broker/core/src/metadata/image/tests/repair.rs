@@ -64,13 +64,24 @@ fn a_damaged_replica_is_kept_until_two_others_are_in_sync() {
         report(&mut image, 1, Damaged),
         "3 may need the damaged range"
     );
-    assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible []");
+    assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible [1]");
     assert_eq!(next(&image, 1, Damaged), None);
     fence(&mut image, 3);
     assert_eq!(next(&image, 1, Damaged), Some(Repair::BringOnline));
     unfence(&mut image, 3);
     join(&mut image, 2, &[3]).unwrap();
     assert_eq!(next(&image, 1, Damaged), Some(Repair::Discard));
+}
+
+#[test]
+fn a_damaged_replica_leads_again_if_its_only_successor_fails() {
+    let mut image = three();
+    fence(&mut image, 3);
+    unfence(&mut image, 3);
+    assert!(report(&mut image, 1, Damaged));
+    restart(&mut image, 2, LostWrites::Any);
+    assert_eq!(state(&image), "led by 1 under 2, in sync [1], eligible []");
+    assert_eq!(next(&image, 1, Damaged), None);
 }
 
 #[test]
