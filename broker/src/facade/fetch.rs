@@ -159,10 +159,27 @@ impl Traffic {
 }
 
 impl Broker {
-    /// Reads what this broker leads; waits for data if there is too little.
+    /// Reads; waits for data if there is too little.
+    pub async fn fetch(&self, mut request: FetchRequest) -> (Vec<FetchedPartition>, AnswerMemory) {
+        let bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
+        let memory;
+        (request.bytes_max, memory) = self.memory.answers.take(bytes_max);
+        let mut routes = request
+            .entries
+            .iter()
+            .flatten()
+            .map(|entry| &entry.partition);
+        match routes.any(|route| matches!(route, Route::At(_))) {
+            true => self.fetch_everywhere(request, memory).await,
+            false => self.fetch_here(request.here(), memory).await,
+        }
+    }
+
+    /// Reads what this broker leads.
     async fn fetch_here(
         &self,
         request: FetchRequest<PartitionRef>,
+        mut memory: AnswerMemory,
     ) -> (Vec<FetchedPartition>, AnswerMemory) {
         let FetchRequest {
             entries,
@@ -172,10 +189,7 @@ impl Broker {
             records,
             reader,
         } = request;
-        let limits = &self.settings.limits;
-        let deadline = Instant::now() + wait.min(limits.fetch_wait_max);
-        let bytes_max = bytes_max.min(limits.fetch_bytes_max);
-        let (bytes_max, mut memory) = self.memory.answers.take(bytes_max);
+        let deadline = Instant::now() + wait.min(self.settings.limits.fetch_wait_max);
         let mut draining = self.draining();
         let mut reads = self.begin_reads(entries).await;
         let waiter = Arc::new(Waiter::default());

@@ -2,7 +2,6 @@
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Image, Partition, Topic};
-use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::describe_cluster::DescribeClusterBroker;
 use headwater_kafka::messages::metadata::{
     MetadataRequestTopic, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
@@ -10,6 +9,7 @@ use headwater_kafka::messages::metadata::{
 use headwater_kafka::messages::{
     DescribeClusterRequest, DescribeClusterResponse, MetadataRequest, MetadataResponse,
 };
+use headwater_kafka::{ErrorCode, Str};
 use headwater_record::LeaderEpoch;
 
 use super::address::Address;
@@ -79,7 +79,7 @@ pub(super) async fn metadata(
     match request.topics {
         // In version 0 an empty list meant all.
         Some(asked) if version > 0 || !asked.is_empty() => {
-            for topic in distinct(asked, |topic| topic.name.clone().ok_or(topic.topic_id)) {
+            for topic in distinct(asked, |topic| name_of(topic).ok_or(topic.topic_id)) {
                 topics.push(one(caller, topic, request.allow_auto_topic_creation).await);
             }
         }
@@ -112,6 +112,12 @@ pub(super) async fn metadata(
     }
 }
 
+/// `None` if the topic is asked for by its id. Java's client leaves the name empty then.
+fn name_of(asked: &MetadataRequestTopic) -> Option<Str> {
+    let is_meant = |name: &Str| !name.is_empty() || asked.topic_id.is_nil();
+    asked.name.clone().filter(is_meant)
+}
+
 /// One topic, created if it is not there and may be.
 async fn one(
     caller: &Caller,
@@ -119,7 +125,7 @@ async fn one(
     may_create: bool,
 ) -> MetadataResponseTopic {
     let image = caller.broker.image();
-    let Some(name) = asked.name else {
+    let Some(name) = name_of(&asked) else {
         return match names::topic_by_id(caller, &image, asked.topic_id) {
             Ok(topic) => described(caller, topic, names::shown(caller, &topic.name).into()),
             Err(_) => MetadataResponseTopic {
@@ -159,7 +165,7 @@ async fn created(caller: &Caller, name: &str) -> Result<Topic, BrokerError> {
     created.or_else(|error| broker.get_topic(principal, &name).map_err(|_| error))
 }
 
-fn described(caller: &Caller, topic: &Topic, name: headwater_kafka::Str) -> MetadataResponseTopic {
+fn described(caller: &Caller, topic: &Topic, name: Str) -> MetadataResponseTopic {
     let partitions = topic.partitions.iter().zip(0..);
     let led = match caller.sees_one() {
         true => led_here,

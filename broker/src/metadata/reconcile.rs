@@ -137,9 +137,6 @@ impl Reconciler {
             .await_confirmation(changes.unseen.iter().map(|topic| topic.0));
         self.metrics.topics.set(self.image.topics().count() as i64);
         self.metrics.partitions.set(self.registry.count() as i64);
-        self.metrics
-            .partitions_offline
-            .set(self.unopened.len() as i64);
         if changes.topology {
             let partitions = self.image.all_topics().flat_map(|topic| &topic.partitions);
             let led = partitions.filter(|partition| partition.leader == Some(self.own));
@@ -240,10 +237,14 @@ impl Reconciler {
 
     /// Closes those of the partitions that are here, and waits until nothing holds their files.
     fn close(&mut self, keys: impl Iterator<Item = PartitionKey>) {
-        let here = keys.filter(|&key| self.registry.remove(key));
+        let here = keys.filter(|&key| {
+            if self.unopened.remove(&key) {
+                self.metrics.partitions_offline.dec();
+            }
+            self.registry.remove(key)
+        });
         let closing: Vec<_> = here
             .map(|key| {
-                self.unopened.remove(&key);
                 let (done, closed) = oneshot::channel();
                 self.registry
                     .shard_of(key)
@@ -301,6 +302,7 @@ impl Reconciler {
 
     fn offline(&mut self, topic: &str, key: PartitionKey, error: &LogError) {
         self.unopened.insert(key);
+        self.metrics.partitions_offline.inc();
         let offline = Finding::new(
             FindingReason::PartitionOffline,
             format!("{topic}/{}", key.index),

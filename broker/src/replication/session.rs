@@ -161,12 +161,15 @@ impl Session {
     /// The follower asks for records.
     fn ask(&mut self, said: Said) {
         let Said { key, fetch, .. } = said;
-        let known = self.numbers.get(&key);
-        if let Some((number, place)) =
-            known.and_then(|number| Some((*number, self.places.get_mut(number)?)))
+        if let Some(&number) = self.numbers.get(&key)
+            && let Some(place) = self.places.get_mut(&number)
         {
-            place.fetch = Some(fetch);
-            return self.ready.push_back(number);
+            if place.handle.published().is_some() {
+                place.fetch = Some(fetch);
+                return self.ready.push_back(number);
+            }
+            // The replica may have been closed and opened anew, under another handle.
+            self.forget(number);
         }
         let Some(handle) = self.leaders.registry.get(key) else {
             self.absent.retain(|absent| absent.key != key);

@@ -141,9 +141,9 @@ async fn a_topic_is_found_by_its_id() {
     harness.create("orders", 1).await;
     let id = metadata(&mut kafka, None).await.topics[0].topic_id;
     let other = Uuid::from_u128(id.as_u128() + 1);
-    let asked = [id, other].map(|id| {
+    let asked = [(id, Some(topic_name(""))), (other, None)].map(|(id, name)| {
         MetadataRequestTopic::default()
-            .with_name(None)
+            .with_name(name)
             .with_topic_id(id)
     });
     let request = MetadataRequest::default().with_topics(Some(asked.into()));

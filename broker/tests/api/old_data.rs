@@ -13,8 +13,9 @@ pub(super) fn copy(from: &Path, to: &Path) {
         let target = to.join(entry.file_name());
         if entry.file_type().unwrap().is_dir() {
             copy(&entry.path(), &target);
-        } else {
-            fs::copy(entry.path(), target).unwrap();
+        } else if let Err(error) = fs::copy(entry.path(), target) {
+            // A running broker renames its temporary files.
+            assert_eq!(error.kind(), std::io::ErrorKind::NotFound);
         }
     }
 }

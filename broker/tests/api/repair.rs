@@ -169,3 +169,46 @@ async fn a_replica_is_not_elected_after_a_power_cut_that_damaged_its_journal() {
     assert!(has(&brokers[0], FindingReason::JournalDamaged));
     assert_eq!(partition(&brokers[0]).leader, None);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_was_rebuilt_under_load_leads_again() {
+    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+    let leader = fill(&mut brokers).await;
+    let before = partition(&brokers[leader]);
+    let writers = (0..4).map(|_| {
+        let mut producer = brokers[leader].producer.clone();
+        let request = message!(ProduceRequest {
+            topic: "t",
+            records: [record("more")]
+        });
+        tokio::spawn(async move {
+            loop {
+                drop(producer.produce(request.clone()).await);
+            }
+        })
+    });
+    let writers: Vec<_> = writers.collect();
+    assert!(damage(&segment(&brokers[leader])));
+    brokers[leader].fetch("t", 0, offset(1)).await.unwrap();
+    wait(&brokers[leader], "t", |now| {
+        now.leader != before.leader && now.isr.len() == 3
+    })
+    .await;
+    writers.iter().for_each(|writer| writer.abort());
+
+    let replicas: Vec<i32> = before.replicas.iter().map(|id| id.0 as i32).collect();
+    let back = message!(MovePartitionRequest {
+        topic: "t",
+        replicas: replicas
+    });
+    brokers[leader].cluster.move_partition(back).await.unwrap();
+    wait(&brokers[leader], "t", |now| now.leader == before.leader).await;
+    brokers[leader].broker.facade().metadata.carried_out().await;
+    brokers[leader].produce("t", 0, &["last"]).await;
+    assert_eq!(
+        partition(&brokers[leader]).isr.len(),
+        3,
+        "a follower got no answer"
+    );
+    assert_eq!(brokers[leader].values("t", 0).await[..3], VALUES);
+}

@@ -30,7 +30,7 @@ impl Simulation {
         for (key, condition) in all {
             let is_disk_idle = self.storage(id).expect("it goes on").rounds.are_idle();
             match image.repair(key, id, condition) {
-                Some(Repair::TakeOffline | Repair::BringOnline) => {
+                Some(Repair::GiveWay | Repair::TakeOffline | Repair::BringOnline) => {
                     conditions.push((key, condition));
                 }
                 Some(Repair::Discard) if is_disk_idle => {

@@ -78,8 +78,8 @@ pub enum Applied {
     InSync(JudgedInSync),
     /// Ends of logs are known. Where they were the last that were waited for, somebody leads.
     LogEndsKnown,
-    /// Replicas went offline or came back.
-    OfflineReplicasChanged,
+    /// Faulty replicas gave way, went offline or came back.
+    ReplicasReported,
     /// The broker has another rack.
     RackSet,
     /// The disruption token was taken or returned.

@@ -139,7 +139,7 @@ pub enum Command {
         /// The broker.
         broker: BrokerId,
     },
-    /// The condition of some of a broker's replicas. Each goes offline or comes back if [`super::Image::repair`] says so.
+    /// The condition of some of a broker's replicas. Each takes the step that [`super::Image::repair`] names.
     ReportReplicas(ReportReplicas),
 }
 

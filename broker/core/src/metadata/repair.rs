@@ -27,6 +27,8 @@ pub enum Condition {
 /// The next step for a replica, see [`super::Image::repair`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Repair {
+    /// Report it: another replica then leads, and it stays in sync.
+    GiveWay,
     /// Report it: it then leaves the in-sync set, and another replica leads.
     TakeOffline,
     /// Delete its files and open an empty log, which copies the leader's.

@@ -10,7 +10,6 @@ use tokio::time::Instant;
 
 use super::super::{Broker, Route};
 use super::{FetchEntry, FetchRequest, FetchedPartition, Payload};
-use crate::error::BrokerError;
 use crate::memory::AnswerMemory;
 use crate::net::Cutoff;
 use crate::partition::read::{PartitionRef, Position};
@@ -31,20 +30,12 @@ pub struct ReadTerms {
 type Part = Vec<(usize, FetchEntry)>;
 
 impl Broker {
-    /// Reads; waits for data if there is too little.
-    pub async fn fetch(&self, request: FetchRequest) -> (Vec<FetchedPartition>, AnswerMemory) {
-        let is_elsewhere = |entry: &Result<FetchEntry, BrokerError>| matches!(entry, Ok(entry) if matches!(entry.partition, Route::At(_)));
-        match request.entries.iter().any(is_elsewhere) {
-            true => self.fetch_everywhere(request).await,
-            false => self.fetch_here(request.here()).await,
-        }
-    }
-
     /// Looks everywhere what there is. If that is too little it waits until somewhere there is more, and looks again. Where one
     /// broker leads everything, that one waits.
-    async fn fetch_everywhere(
+    pub(super) async fn fetch_everywhere(
         &self,
         request: FetchRequest,
+        mut memory: AnswerMemory,
     ) -> (Vec<FetchedPartition>, AnswerMemory) {
         let deadline = Instant::now() + request.wait.min(self.settings.limits.fetch_wait_max);
         let mut draining = self.draining();
@@ -62,9 +53,7 @@ impl Broker {
                 Err(error) => answers[place] = Some(FetchedPartition::failed(error)),
             }
         }
-        let bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
-        let (bytes_max, mut memory) = self.memory.answers.take(bytes_max);
-        let bytes_max = bytes_max / parts.len();
+        let bytes_max = request.bytes_max / parts.len();
         let terms = |wait| ReadTerms {
             bytes_min: if wait == Duration::ZERO {
                 0
@@ -141,13 +130,16 @@ impl Broker {
             records: terms.records,
             reader: reader.clone(),
         };
-        self.fetch_here(request.here()).await.0
+        // The caller holds the memory.
+        self.fetch_here(request.here(), AnswerMemory::default())
+            .await
+            .0
     }
 }
 
 impl FetchRequest {
     /// The same request, if this broker leads all of it.
-    fn here(self) -> FetchRequest<PartitionRef> {
+    pub(super) fn here(self) -> FetchRequest<PartitionRef> {
         let here = |entry: FetchEntry| FetchEntry {
             partition: match entry.partition {
                 Route::Here(partition) => partition,

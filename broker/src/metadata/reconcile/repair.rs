@@ -19,21 +19,17 @@ impl Reconciler {
         if self.image.brokers().count() < 2 {
             return false;
         }
+        let handles = self.registry.handles().into_iter();
+        let open = handles.filter_map(|handle| match handle.published()?.view.is_damaged() {
+            true => Some((handle.key, Condition::Damaged)),
+            false => Some((handle.key, Condition::Sound)),
+        });
+        let unopened = self.unopened.iter().map(|key| (*key, Condition::Unopened));
         let (mut conditions, mut discarded) = (Vec::new(), Vec::new());
-        for handle in self.registry.handles() {
-            let key = handle.key;
-            let condition = match handle.published() {
-                Some(published) if published.view.is_damaged() => Condition::Damaged,
-                Some(_) => Condition::Sound,
-                None if self.unopened.contains(&key) => Condition::Unopened,
-                // The broker stops.
-                None => continue,
-            };
+        for (key, condition) in open.chain(unopened) {
             match self.image.repair(key, self.own, condition) {
-                Some(Repair::TakeOffline | Repair::BringOnline) => {
-                    conditions.push((key, condition));
-                }
                 Some(Repair::Discard) => discarded.push(key),
+                Some(_) => conditions.push((key, condition)),
                 None => {}
             }
         }
@@ -42,9 +38,7 @@ impl Reconciler {
         if !conditions.is_empty() && !reported.as_mut().is_some_and(is_pending) {
             *reported = self.send_report(link, conditions);
         }
-        self.take_away(&discarded);
-        discarded.iter().for_each(|key| self.note_discarded(*key));
-        self.open(&discarded, false);
+        discarded.iter().for_each(|key| self.discard(*key));
         !discarded.is_empty()
     }
 
@@ -65,11 +59,17 @@ impl Reconciler {
         Some(send(&link.proposals.upgrade()?, command))
     }
 
-    fn note_discarded(&self, key: PartitionKey) {
+    /// Replaces a replica's log with an empty one.
+    fn discard(&mut self, key: PartitionKey) {
         let Some(topic) = self.image.topic_by_id(TopicId(key.topic)) else {
             return;
         };
-        let subject = format!("{}/{}", topic.name, key.index);
+        let topic = topic.name.to_string();
+        self.close([key].into_iter());
+        if let Err(error) = self.trash.delete_replica(key) {
+            return self.offline(&topic, key, &error);
+        }
+        let subject = format!("{topic}/{}", key.index);
         self.findings.remove(FindingReason::DataLoss, &subject);
         let message = "the damaged replica was deleted and is copied from the leader again";
         self.findings.add(Finding::new(
@@ -77,5 +77,6 @@ impl Reconciler {
             subject,
             message,
         ));
+        self.open(&[key], false);
     }
 }

@@ -259,6 +259,15 @@ impl Partition {
         }
     }
 
+    /// Gives the leadership to another replica that is in sync, if there is one.
+    pub(super) fn lead_by_another(&mut self, live: &LiveBrokers) {
+        let others = self.isr.iter().copied();
+        let able = others.filter(|id| Some(*id) != self.leader && live.has(*id));
+        if let Some(other) = able.min_by_key(|id| !live.has_full(*id)) {
+            self.lead_by(Some(other));
+        }
+    }
+
     /// The replicas whose logs reach furthest, where none is known to have all that is committed. With durability `fsync`
     /// that is a fault of disks, after which only people can say what is to count.
     fn furthest(&self, live: &LiveBrokers, durability: Durability) -> Vec<BrokerId> {

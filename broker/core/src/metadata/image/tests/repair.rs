@@ -18,7 +18,7 @@ fn command(image: &Image, broker: u32, condition: Condition) -> Command {
 /// Whether the report changed anything.
 fn report(image: &mut Image, broker: u32, condition: Condition) -> bool {
     let applied = image.apply(&command(image, broker, condition));
-    applied.unwrap() == Applied::OfflineReplicasChanged
+    applied.unwrap() == Applied::ReplicasReported
 }
 
 fn join(image: &mut Image, leader: u32, followers: &[u32]) -> Result<(), InSyncRefused> {
@@ -55,7 +55,7 @@ fn a_damaged_leader_gives_way_and_returns_under_a_new_epoch() {
 }
 
 #[test]
-fn a_damaged_replica_is_kept_until_two_others_are_in_sync() {
+fn a_damaged_replica_stays_in_sync_until_two_others_are() {
     let mut image = three();
     fence(&mut image, 3);
     assert!(!report(&mut image, 1, Damaged), "writes need it");
@@ -64,24 +64,23 @@ fn a_damaged_replica_is_kept_until_two_others_are_in_sync() {
         report(&mut image, 1, Damaged),
         "3 may need the damaged range"
     );
-    assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible [1]");
+    assert_eq!(
+        state(&image),
+        "led by 2 under 1, in sync [1, 2], eligible []"
+    );
     assert_eq!(next(&image, 1, Damaged), None);
-    fence(&mut image, 3);
-    assert_eq!(next(&image, 1, Damaged), Some(Repair::BringOnline));
-    unfence(&mut image, 3);
-    join(&mut image, 2, &[3]).unwrap();
-    assert_eq!(next(&image, 1, Damaged), Some(Repair::Discard));
+    // 1 may have what 2 has lost.
+    assert_eq!(next(&image, 2, Damaged), Some(Repair::GiveWay));
+    join(&mut image, 2, &[1, 3]).unwrap();
+    assert_eq!(next(&image, 1, Damaged), Some(Repair::TakeOffline));
 }
 
 #[test]
-fn a_damaged_replica_leads_again_if_its_only_successor_fails() {
+fn a_damaged_replica_is_not_discarded_once_it_is_needed_again() {
     let mut image = three();
-    fence(&mut image, 3);
-    unfence(&mut image, 3);
     assert!(report(&mut image, 1, Damaged));
-    restart(&mut image, 2, LostWrites::Any);
-    assert_eq!(state(&image), "led by 1 under 2, in sync [1], eligible []");
-    assert_eq!(next(&image, 1, Damaged), None);
+    fence(&mut image, 3);
+    assert_eq!(next(&image, 1, Damaged), Some(Repair::BringOnline));
 }
 
 #[test]
@@ -89,6 +88,7 @@ fn damaged_replicas_go_offline_one_at_a_time() {
     let mut image = three();
     assert!(report(&mut image, 1, Damaged));
     assert!(!report(&mut image, 2, Damaged));
+    assert_eq!(image.partition(KEY).unwrap().offline, [BrokerId(1)]);
 }
 
 #[test]
