@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::message::Body;
 use super::{Context, Position, Quorum, Role};
 use crate::ids::BrokerId;
-use crate::limits::{QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN};
+use crate::limits::{QUORUM_BEAT_MS, QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN};
 
 /// A broker that wants to lead.
 pub(super) struct Candidate {
@@ -110,6 +110,10 @@ impl Quorum {
         if !is_granted {
             if term > present {
                 self.enter(context, term);
+            } else if term == present && !was_trial && matches!(self.role, Role::Candidate(_)) {
+                // The vote may be split. A winner is heard within a beat, so a whole wait would only prolong the failover.
+                self.calm_since_ms = context.now_ms;
+                self.patience_ms = QUORUM_BEAT_MS + context.random % (2 * QUORUM_BEAT_MS);
             }
             return;
         }

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 
 use self::cluster::{Cluster, Faults};
 use super::*;
+use crate::limits::QUORUM_PATIENCE_MS_MAX;
 
 const SEEDS: u64 = 40;
 
@@ -158,4 +159,15 @@ fn a_follower_on_an_old_copy_of_its_disk_catches_up() {
     cluster.roll_back(3, copy);
     cluster.run(5_000, Faults::NONE);
     cluster.check_recovered();
+}
+
+#[test]
+fn a_split_vote_does_not_cost_a_second_wait() {
+    for seed in 0..100 {
+        let mut cluster = Cluster::new(seed, 3);
+        cluster.run(2_000, Faults::NONE);
+        cluster.cut_off(1, true);
+        cluster.run(QUORUM_PATIENCE_MS_MAX + 700, Faults::NONE);
+        assert_eq!(cluster.leaders(), 2, "seed {seed}");
+    }
 }
