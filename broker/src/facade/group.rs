@@ -186,14 +186,14 @@ impl Broker {
     async fn create_groups_topic(&self) -> Result<(), BrokerError> {
         let level = GROUPS_LEVEL;
         self.metadata
-            .propose(Command::RaiseFeatureLevel { level })
+            .propose_repeatable(Command::RaiseFeatureLevel { level })
             .await?;
         let create = CreateGroupsTopic {
             id: TopicId(Uuid::new_v4()),
             create_time_ms: self.clock.now().wall_ms,
         };
         self.metadata
-            .propose(Command::CreateGroupsTopic(create))
+            .propose_repeatable(Command::CreateGroupsTopic(create))
             .await?;
         Ok(())
     }

@@ -23,7 +23,7 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use super::error::{code, group_code};
+use super::error::{code, coordinator_code};
 use super::fetch::epoch;
 use super::members::speaker;
 use super::{Caller, distinct, names};
@@ -112,7 +112,7 @@ impl<T> Judged<T> {
                 self.accepted.push(accepted);
                 None
             }
-            Err(error) => Some(group_code(caller, &error)),
+            Err(error) => Some(coordinator_code(caller, &error)),
         });
     }
 
@@ -125,11 +125,11 @@ impl<T> Judged<T> {
         let code = |result: Result<(), Refusal>| {
             result
                 .err()
-                .map_or(0, |refusal| group_code(caller, &refusal.into()))
+                .map_or(0, |refusal| coordinator_code(caller, &refusal.into()))
         };
         let (results, for_all) = match results {
             Ok(results) => (results.into_iter().map(code).collect(), 0),
-            Err(error) => (Vec::new(), group_code(caller, &error)),
+            Err(error) => (Vec::new(), coordinator_code(caller, &error)),
         };
         let mut results = results.into_iter();
         let codes = self.codes.into_iter();
@@ -166,7 +166,7 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
         // Clients look for the group's errors here only.
         Err(error) => {
             return OffsetDeleteResponse {
-                error_code: group_code(caller, &error),
+                error_code: coordinator_code(caller, &error),
                 ..Default::default()
             };
         }
@@ -267,7 +267,7 @@ async fn progress(
         Err(error) => {
             return OffsetFetchResponseGroup {
                 group_id,
-                error_code: group_code(caller, &error),
+                error_code: coordinator_code(caller, &error),
                 ..Default::default()
             };
         }

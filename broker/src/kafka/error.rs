@@ -132,9 +132,9 @@ pub(super) fn told(caller: &Caller, error: &BrokerError) -> (i16, Option<Str>) {
     counted(&caller.broker.metrics, error)
 }
 
-/// The code of an error in a request about a group. Members retry after the coordinator's own codes only: Java's consumer
-/// throws at a code that passes for a producer.
-pub(super) fn group_code(caller: &Caller, error: &BrokerError) -> i16 {
+/// The code of an error in a request that Kafka gives to a coordinator: about a group, or for a producer id. Clients retry
+/// these after the coordinator's own codes only; Java's consumer throws at any other.
+pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
     caller.broker.metrics.observe_error(error.reason());
     match code(error) {

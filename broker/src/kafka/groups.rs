@@ -21,7 +21,7 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_log::PartitionKey;
 
 use super::address::Address;
-use super::error::group_code;
+use super::error::coordinator_code;
 use super::members::CONSUMER;
 use super::{Caller, distinct, names};
 use crate::auth::Resource;
@@ -159,7 +159,7 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
         Ok(groups) => groups,
         Err(error) => {
             return ListGroupsResponse {
-                error_code: group_code(caller, &error),
+                error_code: coordinator_code(caller, &error),
                 ..Default::default()
             };
         }
@@ -212,7 +212,7 @@ pub(super) async fn describe(
                 }
             }
             Err(error) => DescribedGroup {
-                error_code: group_code(caller, &error),
+                error_code: coordinator_code(caller, &error),
                 group_id: name,
                 ..Default::default()
             },
@@ -291,7 +291,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteGroupsRequest) -> Del
         };
         let error_code = match deleted.await {
             Ok(_) => 0,
-            Err(error) => group_code(caller, &error),
+            Err(error) => coordinator_code(caller, &error),
         };
         results.push(DeletableGroupResult {
             group_id: name,

@@ -19,7 +19,7 @@ use headwater_kafka::messages::{
 use headwater_kafka::{ErrorCode, RequestHeader};
 use headwater_log::PartitionKey;
 
-use super::error::group_code;
+use super::error::coordinator_code;
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -58,7 +58,7 @@ pub(super) async fn join(
             ..Default::default()
         },
         Err(error) => JoinGroupResponse {
-            error_code: group_code(caller, &error),
+            error_code: coordinator_code(caller, &error),
             generation_id: -1,
             member_id,
             ..Default::default()
@@ -183,7 +183,7 @@ pub(super) async fn sync(caller: &Caller, request: SyncGroupRequest) -> SyncGrou
             ..Default::default()
         },
         Err(error) => SyncGroupResponse {
-            error_code: group_code(caller, &error),
+            error_code: coordinator_code(caller, &error),
             ..Default::default()
         },
     }
@@ -224,7 +224,7 @@ pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> Hea
         error_code: heard
             .await
             .err()
-            .map_or(0, |error| group_code(caller, &error)),
+            .map_or(0, |error| coordinator_code(caller, &error)),
         ..Default::default()
     }
 }
@@ -254,7 +254,7 @@ pub(super) async fn leave(
         Ok(left) => left,
         Err(error) => {
             return LeaveGroupResponse {
-                error_code: group_code(caller, &error),
+                error_code: coordinator_code(caller, &error),
                 ..Default::default()
             };
         }
@@ -262,7 +262,7 @@ pub(super) async fn leave(
     let code = |result: Result<(), headwater_core::group::Refusal>| {
         result
             .err()
-            .map_or(0, |refusal| group_code(caller, &refusal.into()))
+            .map_or(0, |refusal| coordinator_code(caller, &refusal.into()))
     };
     let members = members.into_iter().zip(left);
     let mut members = members.map(|(member, result)| MemberResponse {

@@ -13,7 +13,7 @@ use headwater_kafka::{ErrorCode, Response, Str};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::answer::Reply;
-use super::error::told;
+use super::error::{coordinator_code, told};
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -190,7 +190,7 @@ pub(super) async fn identify(
             ..Default::default()
         },
         Err(error) => InitProducerIdResponse {
-            error_code: told(caller, &error).0,
+            error_code: coordinator_code(caller, &error),
             producer_id: -1,
             producer_epoch: -1,
             ..Default::default()

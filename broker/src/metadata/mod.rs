@@ -270,6 +270,17 @@ impl MetadataHandle {
         Ok(C::answer(applied))
     }
 
+    /// The same for a command that does no harm if it is applied twice. A client may then retry after an unknown outcome.
+    pub async fn propose_repeatable<C: Answered>(
+        &self,
+        command: C,
+    ) -> Result<C::Answer, BrokerError> {
+        self.propose(command).await.map_err(|error| match error {
+            BrokerError::CommandUnknown => BrokerError::NoQuorum,
+            error => error,
+        })
+    }
+
     /// Waits until partitions are open and closed as the present image says.
     pub async fn carried_out(&self) {
         let revision = self.image().revision().0;
@@ -283,7 +294,9 @@ impl MetadataHandle {
         let mut ids = self.producer_ids.lock().await;
         if ids.is_empty() {
             let count = PRODUCER_ID_BLOCK;
-            let block = self.propose(AllocateProducerIds { count }).await?;
+            let block = self
+                .propose_repeatable(AllocateProducerIds { count })
+                .await?;
             *ids = block.start.0..block.end.0;
         }
         Ok(ProducerId(ids.next().expect("a block is never empty")))
@@ -295,7 +308,9 @@ impl MetadataHandle {
         name: ProducerName,
     ) -> Result<(ProducerId, i16), BrokerError> {
         let time_ms = wall_ms();
-        let producer = self.propose(InitNamedProducer { name, time_ms }).await?;
+        let producer = self
+            .propose_repeatable(InitNamedProducer { name, time_ms })
+            .await?;
         Ok((producer.id, producer.epoch))
     }
 

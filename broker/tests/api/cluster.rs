@@ -378,5 +378,11 @@ async fn each_broker_that_goes_shows_in_the_findings() {
         assert_eq!(finds(&brokers[0], reason).await.subject, subject);
     }
     brokers.remove(1).broker.stop().await.unwrap();
+    // Its outcome is unknown, but a second id does no harm: a producer must retry.
+    let refused = brokers[0]
+        .producer
+        .init_producer(v1::InitProducerRequest::default())
+        .await;
+    assert_eq!(reason(&refused.unwrap_err()), "QUORUM_LOST");
     finds(&brokers[0], FindingReason::QuorumLost).await;
 }
