@@ -70,7 +70,7 @@ findings! {
         "wait for the replica to catch up; otherwise check its broker's disk and network";
     DataLoss "DATA_LOSS" Critical,
         "Records that were synced cannot be read any more.",
-        "check the disk; consumers get DATA_LOSS for this range and can resume after it";
+        "check the disk and bring all replicas in sync, which repairs it; without a sound replica, consumers get DATA_LOSS for this range and can resume after it";
     ReplicaRebuilt "REPLICA_REBUILT" Warning,
         "A damaged replica was replaced by a copy of the leader's.",
         "check the disk; restart the broker to clear this finding";

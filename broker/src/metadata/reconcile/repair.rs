@@ -71,7 +71,10 @@ impl Reconciler {
         }
         let subject = format!("{topic}/{}", key.index);
         self.findings.remove(FindingReason::DataLoss, &subject);
-        let message = "the damaged replica was deleted and is copied from the leader again";
+        let message = format!(
+            "the replica on broker {} was damaged and was deleted, to be copied from the leader",
+            self.own
+        );
         self.findings.add(Finding::new(
             FindingReason::ReplicaRebuilt,
             subject,
