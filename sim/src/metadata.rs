@@ -97,6 +97,7 @@ impl Metadata {
             confirmed_ms,
             revision: self.image.revision().0,
             epochs: self.registered.clone(),
+            next_broker: self.image.next_broker().0,
         }
     }
 

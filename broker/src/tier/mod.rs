@@ -164,6 +164,7 @@ pub(crate) fn members(image: &Image, confirmed_ms: u64) -> Members {
         confirmed_ms,
         revision: image.revision().0,
         epochs: epochs.collect(),
+        next_broker: image.next_broker().0,
     }
 }
 

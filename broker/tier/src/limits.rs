@@ -60,9 +60,9 @@ pub const CONFIRMED_AGE_MS_MAX: u64 = 60_000;
 /// a number anew.
 pub const OWNERS_KEPT: u64 = 100;
 
-/// Numbers that are tried when objects are taken over. Those behind what a listing shows were taken since, so this many
-/// are not met.
-pub const OWNER_NUMBERS_TRIED_MAX: u64 = OWNERS_KEPT;
+/// Further owner objects that stay for each broker. A process gives up the tier when the last object that it read is
+/// deleted, and all other brokers may restart between two of its reads.
+pub const OWNERS_KEPT_PER_BROKER: u64 = 4;
 
 /// How long an adopter waits behind its fence before it looks at what it adopts: ten times [`FENCE_AGE_MS_MAX`].
 pub const ADOPT_WAIT_MS: u64 = 10 * FENCE_AGE_MS_MAX;

@@ -6,7 +6,7 @@ use headwater_log::planted::{self, Bug};
 use uuid::Uuid;
 
 use crate::error::TierError;
-use crate::limits::CONFIRMED_AGE_MS_MAX;
+use crate::limits::{CONFIRMED_AGE_MS_MAX, OWNERS_KEPT, OWNERS_KEPT_PER_BROKER};
 
 /// A process that owns a cluster's objects, beside those of other brokers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +29,8 @@ pub struct Members {
     pub revision: u64,
     /// Epochs under which brokers are registered.
     pub epochs: BTreeMap<u32, u64>,
+    /// Lower ids without an epoch belong to retired brokers.
+    pub next_broker: u32,
 }
 
 impl Members {
@@ -38,6 +40,7 @@ impl Members {
             confirmed_ms: u64::MAX,
             revision: u64::MAX,
             epochs: BTreeMap::new(),
+            next_broker: 0,
         }
     }
 
@@ -51,10 +54,15 @@ impl Members {
     }
 
     /// Whether another broker's process may be of this cluster. One with an epoch that these metadata have passed without
-    /// giving it is of a copy of them, which has gone on by itself.
+    /// giving it is of a copy of them, which has gone on by itself. A retired broker's epochs are forgotten, so its
+    /// owner objects prove nothing.
     pub(crate) fn check(&self, other: Owner) -> Result<(), TierError> {
         let Owner { broker, epoch, .. } = other;
-        let registered = self.epochs.get(&broker).copied().unwrap_or_default();
+        let registered = match self.epochs.get(&broker) {
+            Some(registered) => *registered,
+            None if broker < self.next_broker => return Ok(()),
+            None => 0,
+        };
         if planted::instead(Bug::OwnerOfAnyHistory, epoch <= registered, true) {
             return Ok(());
         }
@@ -62,6 +70,11 @@ impl Members {
             true => Err(TierError::UnknownOwner { broker, epoch }),
             false => Err(TierError::Superseded),
         }
+    }
+
+    /// Owner objects that stay in the bucket.
+    pub(crate) fn owners_kept(&self) -> u64 {
+        OWNERS_KEPT + OWNERS_KEPT_PER_BROKER * self.epochs.len() as u64
     }
 
     /// Whether a broker is registered under just this epoch.

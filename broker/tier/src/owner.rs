@@ -12,14 +12,14 @@ use headwater_log::planted::{self, Bug};
 use uuid::Uuid;
 
 use crate::error::TierError;
-use crate::limits::{OWNER_NUMBERS_TRIED_MAX, OWNERS_KEPT};
 use crate::members::{Members, Owner};
 use crate::store::{StoreErrorKind, list_all};
 use crate::tier::Tier;
 use crate::{frame, keys, wire};
 
 const OWNER: [u8; 4] = *b"HWTN";
-const OWNER_BYTES_MAX: u64 = 64 * 1024;
+/// An object lists every broker, in under 64 bytes each, and a cluster has at most 10,000.
+const OWNER_BYTES_MAX: u64 = 1 << 20;
 
 /// What an owner has put: who it is, and who owned the objects beside it then.
 #[derive(Clone, Debug)]
@@ -123,7 +123,8 @@ impl Tier {
             }
         }
         let next = listed.last().map_or(1, |last| last.saturating_add(1));
-        for number in next..next.saturating_add(OWNER_NUMBERS_TRIED_MAX) {
+        let kept = members.owners_kept();
+        for number in next..next.saturating_add(kept) {
             let key = keys::owner(self.cluster(), number);
             let bytes = ownership.encode();
             match self.store().put_if_absent(&key, bytes.clone()).await {
@@ -137,13 +138,13 @@ impl Tier {
                 put => put?,
             }
             self.verify_small(&key, &bytes).await?;
-            self.forget_owners(&listed, number).await;
+            self.forget_owners(&listed, number, kept).await;
             ownership.seen = number;
             return Ok(ownership);
         }
         Err(TierError::Damaged {
             object: keys::owner(self.cluster(), next),
-            detail: format!("and {OWNER_NUMBERS_TRIED_MAX} numbers after it are taken"),
+            detail: format!("and {kept} numbers after it are taken"),
         })
     }
 
@@ -194,8 +195,8 @@ impl Tier {
 
     /// Deletes owners that are long superseded, none before those below it: an owner whose number is still there would take
     /// a successor that is not for one that never was. What fails is tried again by the next one to take over.
-    async fn forget_owners(&self, listed: &[u64], number: u64) {
-        let is_old = |old: &&u64| old.saturating_add(OWNERS_KEPT) <= number;
+    async fn forget_owners(&self, listed: &[u64], number: u64, kept: u64) {
+        let is_old = |old: &&u64| old.saturating_add(kept) <= number;
         for &old in listed.iter().filter(is_old) {
             let key = keys::owner(self.cluster(), old);
             if self.store().delete(&key).await.is_err() {

@@ -168,6 +168,16 @@ impl Image {
         self.retired.get(&storage).copied()
     }
 
+    /// Whether an id was assigned, or skipped by a recovery, and belongs to no broker any more.
+    pub fn is_retired(&self, id: BrokerId) -> bool {
+        id < self.next_broker && !self.brokers.contains_key(&id)
+    }
+
+    /// The id that the next new broker gets.
+    pub fn next_broker(&self) -> BrokerId {
+        self.next_broker
+    }
+
     /// The data directories of all retired brokers.
     pub fn retired_storage(&self) -> impl Iterator<Item = StorageId> {
         self.retired.keys().copied()

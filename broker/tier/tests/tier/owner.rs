@@ -144,6 +144,7 @@ fn members(revision: u64, epochs: &[(u32, u64)]) -> Members {
         confirmed_ms: 0,
         revision,
         epochs: epochs.iter().copied().collect(),
+        next_broker: epochs.last().map_or(1, |(broker, _)| broker + 1),
     }
 }
 
@@ -253,4 +254,33 @@ fn nothing_is_deleted_while_the_quorum_does_not_confirm_the_leadership() {
     known.confirmed_ms = bench.store.now_ms();
     watch.follow(known);
     check().unwrap();
+}
+
+#[test]
+fn owner_objects_of_a_retired_broker_supersede_no_process() {
+    let bench = Bench::new();
+    let before = members(11, &[(1, 10), (2, 11)]);
+    let running = bench.take_over(own(1, 10, 1), before.clone()).unwrap();
+    bench.take_over(own(2, 11, 2), before).unwrap();
+    let after = |epoch| Members {
+        next_broker: 3,
+        ..members(20, &[(1, epoch)])
+    };
+    running.follow(after(10));
+    bench.look(&running).unwrap();
+    let restarted = bench.take_over(own(1, 20, 3), after(20)).unwrap();
+    bench.look(&restarted).unwrap();
+}
+
+#[test]
+fn a_broker_keeps_the_tier_while_all_others_of_a_large_cluster_start() {
+    let bench = Bench::new();
+    let brokers = 1..=OWNERS_KEPT as u32 + 20;
+    let epochs: Vec<_> = brokers.map(|id| (id, u64::from(id))).collect();
+    let start = |&(broker, epoch): &(u32, u64)| {
+        let process = own(broker, epoch, broker.into());
+        bench.take_over(process, members(1_000, &epochs)).unwrap()
+    };
+    let watches: Vec<_> = epochs.iter().map(start).collect();
+    bench.look(&watches[0]).unwrap();
 }
