@@ -340,6 +340,12 @@ pub const JOIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Before a broker that wants to join a cluster asks again.
 pub const JOIN_RETRY: Duration = Duration::from_secs(1);
 
+/// Between two checks whether a fenced broker has recovered the quorum without this one.
+pub const RETIREMENT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Deadline of one such check.
+pub const RETIREMENT_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// How often the quorum gets a turn when nothing comes.
 pub const QUORUM_TICK: Duration = Duration::from_millis(50);
 

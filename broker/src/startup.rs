@@ -1,7 +1,9 @@
 //! From settings to a running broker, in stages, and back to a clean stop.
 
+mod abandoned;
 mod back;
 mod data;
+mod defaults;
 mod directory;
 mod findings;
 mod form;

@@ -87,6 +87,13 @@ impl Broker {
         &self.options
     }
 
+    /// Adds a `key=value` setting for later restarts. It overrides an earlier value.
+    pub fn set(&mut self, setting: &str) {
+        let key = |setting: &str| setting.split('=').next().map(str::to_owned);
+        self.options.settings.retain(|old| key(old) != key(setting));
+        self.options.settings.push(setting.to_owned());
+    }
+
     /// Where the data is.
     pub fn data_dir(&self) -> &Path {
         &self.data_dir

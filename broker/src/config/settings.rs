@@ -179,6 +179,14 @@ impl TopicDefaults {
     pub fn effective(&self) -> EffectiveConfig {
         self.config.clone()
     }
+
+    /// The same in the form that the metadata stores.
+    pub(crate) fn for_cluster(&self) -> headwater_core::metadata::TopicDefaults {
+        headwater_core::metadata::TopicDefaults {
+            partitions: self.partitions,
+            config: self.effective().into(),
+        }
+    }
 }
 
 /// Bounds on what clients can ask for.

@@ -181,13 +181,14 @@ impl Broker {
         findings
     }
 
-    /// Settings for topics that the broker which started last has otherwise.
+    /// Raised while this broker's `topics.*` settings are not the ones in force.
     fn other_defaults(&self) -> Option<Finding> {
         let (image, own) = (self.image(), &self.settings.topics);
         let cluster = image.topic_defaults()?;
         let is_same = cluster.partitions == own.partitions
             && cluster.config.effective(&own.effective()) == own.effective();
-        let message = "the cluster uses the topic defaults of another broker";
+        let message = "this broker's topics.* settings are not in force; the cluster keeps its topic defaults \
+                       until every broker runs with the same new values";
         (!is_same).then(|| {
             let node_name = self.settings.node_name.clone();
             Finding::new(Reason::TopicDefaultsDiffer, node_name, message)

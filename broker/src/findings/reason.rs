@@ -138,8 +138,8 @@ findings! {
         "A restored cluster holds this cluster's objects. Nothing is deleted from the tier.",
         "run `headwater tier release` once the restored cluster no longer needs them";
     TopicDefaultsDiffer "TOPIC_DEFAULTS_DIFFER" Warning,
-        "This broker's `topics.*` settings differ from the cluster's.",
-        "give all brokers the same settings, then restart this one";
+        "A broker's `topics.*` settings differ from the cluster's topic defaults, which stay in force.",
+        "to keep the defaults, correct this broker's settings and restart it; to change them, restart every broker with the new settings";
     TopicNotCompacted "TOPIC_NOT_COMPACTED" Info,
         "A topic with `cleanup_policy` `compact` exceeds 10 GiB. Compaction is not implemented.",
         "provide disk space, or set cleanup_policy to compact_and_delete to apply retention";

@@ -10,6 +10,7 @@ use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::broker_service_server::{BrokerService, BrokerServiceServer};
 use headwater_proto::internal::v1::member_service_server::MemberServiceServer;
+use headwater_proto::internal::v1::peer_service_server::PeerServiceServer;
 use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
@@ -24,6 +25,7 @@ use uuid::Uuid;
 
 use super::direct::Direct;
 use super::forwarded::ForwardServer;
+use super::peer::Peer;
 use super::quorum::Quorum;
 use super::status::refused;
 use super::{Service, Uncopied};
@@ -88,6 +90,10 @@ pub(crate) async fn serve(
             }
         }
     });
+    let peer = PeerServiceServer::new(Peer {
+        settings: settings.clone(),
+        metadata: metadata.clone(),
+    });
     let own = BrokerServiceServer::new(Internal { settings, member })
         .max_decoding_message_size(INTERNAL_REQUEST_BYTES_MAX);
     let quorum = Quorum {
@@ -97,7 +103,7 @@ pub(crate) async fn serve(
     };
     let quorum =
         QuorumServiceServer::new(quorum).max_decoding_message_size(QUORUM_REQUEST_BYTES_MAX);
-    let routes = Routes::new(own).add_service(quorum);
+    let routes = Routes::new(own).add_service(quorum).add_service(peer);
     let routes = routes.into_axum_router().fallback_service(public);
     let authenticate = InterceptorLayer::new(move |mut request: Request<()>| {
         let principal = authenticate(&secret, request.metadata())?;

@@ -16,6 +16,7 @@ mod limit;
 mod members;
 mod offsets;
 mod operate;
+mod peer;
 mod producer;
 mod quorum;
 pub(crate) mod server;

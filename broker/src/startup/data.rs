@@ -21,7 +21,7 @@ use uuid::Uuid;
 use super::directory::Directory;
 use super::form::{Metadata, Ways};
 use super::registration::Belonging;
-use super::{findings, form};
+use super::{defaults, findings, form};
 use crate::clock::Clock;
 use crate::config::Settings;
 use crate::facade::BrokerIdentity;
@@ -194,7 +194,7 @@ fn open_all(
         let level = TIER_LEVEL;
         metadata.propose(Command::RaiseFeatureLevel { level })?;
     }
-    form::set_topic_defaults(&settings.topics, &mut metadata)?;
+    defaults::set_if_alone(settings, &mut metadata)?;
     let image = metadata.image();
     findings::add_findings(&findings, &found, &metadata.report(), &settings.node_name);
     findings::add_loss_finding(&findings, &found, &image, settings);

@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use anyhow::{Context as _, bail};
 use headwater_core::ids::{BrokerId, ClusterId, IncarnationId};
 use headwater_core::metadata::{
-    self, Answered, Command, FormCluster, Format, GROUPS_LEVEL, Identity, Image, LocalBackend,
-    MetadataError, MetadataReport, Refused, RegisterBroker,
+    Answered, Command, FormCluster, Format, Identity, Image, LocalBackend, MetadataReport, Refused,
+    RegisterBroker,
 };
 use headwater_core::quorum::Quorum;
 use headwater_log::Disk;
@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use super::join::find_others;
 use super::registration::{Belonging, Retired, registration};
 use crate::clock::{Clock, wall_ms};
-use crate::config::{Settings, TopicDefaults};
+use crate::config::Settings;
 use crate::error::BrokerError;
 use crate::findings::{Finding, FindingReason, Findings};
 use crate::metadata::{Decider, Membership, MetadataHandle, Undone};
@@ -201,36 +201,4 @@ pub(super) fn register(
     }
     identity.registered(incarnation)?;
     Ok(registered.broker)
-}
-
-/// Lets the cluster go by this broker's settings where topics do not say: by those of the broker that started last. Older
-/// clusters keep none, and each broker goes by its own.
-pub(super) fn set_topic_defaults(
-    topics: &TopicDefaults,
-    metadata: &mut Metadata,
-) -> anyhow::Result<()> {
-    if metadata.image().feature_level() < GROUPS_LEVEL {
-        return Ok(());
-    }
-    let defaults = Command::SetTopicDefaults(metadata::TopicDefaults {
-        partitions: topics.partitions,
-        config: topics.effective().into(),
-    });
-    match metadata.propose(defaults) {
-        // `topics.retention_bytes: 0` may stand in the settings, and not in a topic.
-        Err(error) if refusal(&error).is_some() => {
-            tracing::warn!(%error, "this broker's topic defaults apply only to itself");
-            Ok(())
-        }
-        proposed => proposed.map(drop),
-    }
-}
-
-fn refusal(error: &anyhow::Error) -> Option<&Refused> {
-    match (error.downcast_ref(), error.downcast_ref()) {
-        (Some(MetadataError::Refused(refused)), _) | (_, Some(BrokerError::Metadata(refused))) => {
-            Some(refused)
-        }
-        _ => None,
-    }
 }

@@ -19,7 +19,7 @@ use super::listen::{listen, listen_for_kafka, listeners};
 use super::registration::{Belonging, Retired};
 use super::running::{Addresses, Process, Running};
 use super::upkeep::Upkeep;
-use super::{back, join, replicas};
+use super::{abandoned, back, defaults, join, replicas};
 use crate::admin_http::{self, AdminState, Readiness};
 use crate::auth::Authorizer;
 use crate::config::Settings;
@@ -372,6 +372,19 @@ impl Opened {
             draining: process.draining.subscribe(),
             shared: Default::default(),
         });
+        if let Some(peers) = base.peers.clone() {
+            let (broker, stopping) = (broker.clone(), process.stopping());
+            process.tasks.push(tokio::spawn(async move {
+                let checks = futures::future::join(
+                    defaults::set_if_unanimous(&broker, &peers),
+                    abandoned::stop_if_abandoned(&broker, &peers),
+                );
+                tokio::select! {
+                    _ = checks => {}
+                    () = stopping => {}
+                }
+            }));
+        }
         // Until nobody is served any more: requests wait for followers and in-sync sets.
         let replicas = replicas::run(
             broker.clone(),

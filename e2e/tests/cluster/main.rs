@@ -6,10 +6,13 @@
 
 mod checker;
 mod fault;
+mod fixture;
 mod load;
 mod lost_disk;
 mod replicas;
 mod stage;
+mod tier_owners;
+mod topic_defaults;
 
 use std::time::{Duration, Instant};
 

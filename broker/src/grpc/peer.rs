@@ -1,0 +1,63 @@
+//! `PeerService`: facts that brokers compare directly, without the quorum.
+
+use std::sync::Arc;
+
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{Command, EncodedCommand};
+use headwater_core::reason::Reason;
+use headwater_proto::internal::v1;
+use headwater_proto::internal::v1::peer_service_server::PeerService;
+use tokio::sync::watch;
+use tonic::{Request, Response, Status};
+
+use super::status::{refused, status};
+use crate::config::Settings;
+use crate::metadata::MetadataHandle;
+
+pub(super) struct Peer {
+    pub(super) settings: Arc<Settings>,
+    pub(super) metadata: watch::Receiver<Option<MetadataHandle>>,
+}
+
+impl Peer {
+    /// Fails until this broker has the metadata of the caller's cluster.
+    fn metadata(&self, cluster_id: &str) -> Result<MetadataHandle, Status> {
+        let starting = || refused(Reason::NotServing, "this broker has no metadata yet");
+        let metadata = self.metadata.borrow().clone().ok_or_else(starting)?;
+        let own = metadata.image().cluster().ok_or_else(starting)?.id;
+        if own.to_string() != cluster_id {
+            let message = format!("cluster_id: this broker belongs to cluster {own}");
+            return Err(refused(Reason::WrongCluster, message));
+        }
+        Ok(metadata)
+    }
+}
+
+#[tonic::async_trait]
+impl PeerService for Peer {
+    async fn get_topic_defaults(
+        &self,
+        request: Request<v1::GetTopicDefaultsRequest>,
+    ) -> Result<Response<v1::GetTopicDefaultsResponse>, Status> {
+        let request = request.into_inner();
+        let metadata = self.metadata(&request.cluster_id)?;
+        if metadata.own().0 as i32 != request.broker_id {
+            let message = format!("broker_id: this is broker {}", metadata.own());
+            return Err(refused(Reason::InvalidField, message));
+        }
+        let command = Command::SetTopicDefaults(self.settings.topics.for_cluster());
+        let command = EncodedCommand::of(&command, &metadata.image());
+        let command = command.map_err(|refused| status(&refused.into()))?.into();
+        Ok(Response::new(v1::GetTopicDefaultsResponse { command }))
+    }
+
+    async fn check_retired(
+        &self,
+        request: Request<v1::CheckRetiredRequest>,
+    ) -> Result<Response<v1::CheckRetiredResponse>, Status> {
+        let request = request.into_inner();
+        let image = self.metadata(&request.cluster_id)?.image();
+        let retired = image.is_retired(BrokerId(request.broker_id as u32));
+        Ok(Response::new(v1::CheckRetiredResponse { retired }))
+    }
+}

@@ -1,0 +1,101 @@
+//! The cluster's topic defaults. They change only when a broker starts and every broker is configured with the same new
+//! values, so one wrong configuration cannot shorten the retention of all topics.
+
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{
+    Command, Duty, EncodedCommand, GROUPS_LEVEL, MetadataError, TopicDefaults,
+};
+use headwater_proto::internal::v1;
+use headwater_proto::internal::v1::peer_service_client::PeerServiceClient;
+
+use super::form::Metadata;
+use crate::config::Settings;
+use crate::error::BrokerError;
+use crate::facade::Broker;
+use crate::limits::{JOIN_RETRY, JOIN_TIMEOUT};
+use crate::peers::Peers;
+
+/// Sets the defaults of a single broker, before retention first runs. Below feature level 3 the metadata keeps none.
+pub(super) fn set_if_alone(settings: &Settings, metadata: &mut Metadata) -> anyhow::Result<()> {
+    let image = metadata.image();
+    if image.feature_level() < GROUPS_LEVEL || image.brokers().count() > 1 {
+        return Ok(());
+    }
+    match metadata.propose(Command::SetTopicDefaults(settings.topics.for_cluster())) {
+        // `topics.retention_bytes: 0` is valid in the settings, and not in a topic.
+        Err(error) if is_refusal(&error) => {
+            tracing::warn!(%error, "this broker's topic defaults apply only to itself");
+            Ok(())
+        }
+        proposed => proposed.map(drop),
+    }
+}
+
+fn is_refusal(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(MetadataError::Refused(_)))
+        || matches!(error.downcast_ref(), Some(BrokerError::Metadata(_)))
+}
+
+/// Sets the defaults of several brokers if all of them have this broker's settings. Waits for unreachable brokers. Ends at
+/// the first one that differs, because that broker repeats the comparison when it restarts.
+pub(super) async fn set_if_unanimous(broker: &Broker, peers: &Peers) {
+    let own = broker.settings.topics.for_cluster();
+    let image = broker.image();
+    // A broker that is being replaced never responds again.
+    let others: Vec<BrokerId> = image
+        .brokers()
+        .filter(|other| !(other.fenced && other.duty == Duty::Leaving))
+        .map(|other| other.id)
+        .filter(|id| *id != broker.identity.broker_id)
+        .collect();
+    if image.brokers().count() == 1 {
+        return;
+    }
+    drop(image);
+    while broker.image().topic_defaults() != Some(&own) {
+        match is_unanimous(broker, peers, &others, &own).await {
+            Some(false) => return,
+            Some(true) => {
+                let command = Command::SetTopicDefaults(own.clone());
+                match broker.metadata.propose(command).await {
+                    Ok(_) => return tracing::info!("the cluster's topic defaults have changed"),
+                    Err(BrokerError::Metadata(error)) => {
+                        return tracing::warn!(%error, "the topic defaults stay unchanged");
+                    }
+                    Err(error) => tracing::info!(%error, "retrying the new topic defaults"),
+                }
+            }
+            None => {}
+        }
+        tokio::time::sleep(JOIN_RETRY).await;
+    }
+}
+
+/// `None` if a broker did not respond.
+async fn is_unanimous(
+    broker: &Broker,
+    peers: &Peers,
+    others: &[BrokerId],
+    own: &TopicDefaults,
+) -> Option<bool> {
+    for &other in others {
+        if broker.image().is_retired(other) || configured(broker, peers, other).await? != *own {
+            return Some(false);
+        }
+    }
+    Some(true)
+}
+
+async fn configured(broker: &Broker, peers: &Peers, other: BrokerId) -> Option<TopicDefaults> {
+    let mut client = PeerServiceClient::new(peers.to(&broker.image(), other)?);
+    let call = client.get_topic_defaults(v1::GetTopicDefaultsRequest {
+        cluster_id: broker.identity.cluster_id.to_string(),
+        broker_id: other.0 as i32,
+    });
+    let response = tokio::time::timeout(JOIN_TIMEOUT, call).await.ok()?.ok()?;
+    let command = EncodedCommand::read(response.into_inner().command).ok()?;
+    match command.decode().ok()? {
+        Command::SetTopicDefaults(defaults) => Some(defaults),
+        _ => None,
+    }
+}

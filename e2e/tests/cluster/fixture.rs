@@ -1,0 +1,64 @@
+//! Clusters with custom settings, driven by the command line.
+
+use std::fmt::Debug;
+use std::time::{Duration, Instant};
+
+use headwater_e2e::{Broker, BrokerOptions, headwater, start_cluster};
+use serde_json::Value;
+use tempfile::TempDir;
+
+const TIMEOUT: Duration = Duration::from_secs(90);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Starts brokers with the same settings. The broker at index 0 has id 1.
+pub(crate) fn start(brokers: usize, settings: &[&str]) -> (Vec<Broker>, TempDir) {
+    let options = BrokerOptions {
+        settings: settings.iter().map(|&it| it.to_owned()).collect(),
+        ..BrokerOptions::default()
+    };
+    let (brokers, secret) = start_cluster(vec![options; brokers]);
+    wait_until_live(&brokers[0], brokers.len());
+    (brokers, secret)
+}
+
+pub(crate) fn wait_until_live(broker: &Broker, count: usize) {
+    let live = |brokers: &Value| {
+        let brokers = brokers["brokers"].as_array().unwrap().iter();
+        brokers.filter(|it| it["state"] == "live").count() == count
+    };
+    wait_for(|| json(broker, "cluster brokers"), live);
+}
+
+/// Runs a command that must succeed, and returns its standard output.
+pub(crate) fn run(broker: &Broker, line: &str) -> String {
+    let output = headwater(&broker.endpoint(), &line.split(' ').collect::<Vec<_>>());
+    assert!(output.status.success(), "{line}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+pub(crate) fn json(broker: &Broker, line: &str) -> Value {
+    serde_json::from_str(&run(broker, &format!("{line} -o json"))).unwrap()
+}
+
+/// The health report as JSON text, whatever its exit code.
+pub(crate) fn health(broker: &Broker) -> String {
+    let output = headwater(&broker.endpoint(), &["cluster", "health", "-o", "json"]);
+    String::from_utf8(output.stdout).unwrap()
+}
+
+pub(crate) fn wait_for<T: Debug>(mut poll: impl FnMut() -> T, is_done: impl Fn(&T) -> bool) -> T {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        let value = poll();
+        if is_done(&value) {
+            return value;
+        }
+        assert!(Instant::now() < deadline, "timed out at {value:#?}");
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+pub(crate) fn restart(broker: &mut Broker) {
+    assert!(broker.stop().success());
+    broker.restart();
+}

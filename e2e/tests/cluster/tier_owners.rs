@@ -1,0 +1,28 @@
+//! The tier keeps working after a broker is retired.
+
+use headwater_e2e::everything;
+
+use crate::fixture::{health, restart, run, start, wait_for};
+
+#[test]
+fn brokers_that_restart_after_a_decommission_keep_the_tier() {
+    if !everything("") {
+        return;
+    }
+    let tier = tempfile::tempdir().unwrap();
+    let url = format!("tier.url=fs://{}", tier.path().display());
+    let (mut brokers, _secret) = start(2, &[&url]);
+    let owners = || {
+        let clusters = std::fs::read_dir(tier.path()).unwrap().flatten();
+        let owners = clusters.flat_map(|cluster| std::fs::read_dir(cluster.path().join("owner")));
+        owners.flatten().count()
+    };
+    wait_for(owners, |owners| *owners == 2);
+    run(&brokers[0], "broker decommission 2 --yes --wait");
+    drop(brokers.pop());
+
+    restart(&mut brokers[0]);
+    let superseded = || health(&brokers[0]).contains("TIER_SUPERSEDED");
+    wait_for(|| owners() == 3 || superseded(), |settled| *settled);
+    assert!(!superseded());
+}

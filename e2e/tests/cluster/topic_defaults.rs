@@ -1,0 +1,38 @@
+//! Topic defaults change only when every broker is configured with the new values.
+
+use headwater_e2e::{Broker, everything};
+
+use crate::fixture::{health, restart, run, start, wait_for, wait_until_live};
+
+const DIFFER: &str = "TOPIC_DEFAULTS_DIFFER";
+
+fn keeps_forever(broker: &Broker) -> bool {
+    let topic = run(broker, "topic describe t");
+    let retention = topic.lines().find(|line| line.contains("retention"));
+    retention.expect(&topic).contains("forever")
+}
+
+#[test]
+fn topic_defaults_change_only_when_all_brokers_agree() {
+    if !everything("") {
+        return;
+    }
+    let (mut brokers, _secret) = start(3, &["topics.retention_time=forever"]);
+    run(&brokers[0], "topic create t --partitions 1");
+    assert!(keeps_forever(&brokers[0]));
+
+    for index in [2, 1] {
+        brokers[index].set("topics.retention_time=3d");
+        restart(&mut brokers[index]);
+        wait_until_live(&brokers[index], 3);
+        assert!(keeps_forever(&brokers[index]));
+        assert!(health(&brokers[index]).contains(DIFFER));
+    }
+
+    brokers[0].set("topics.retention_time=3d");
+    restart(&mut brokers[0]);
+    for broker in &brokers {
+        wait_for(|| keeps_forever(broker), |forever| !forever);
+        wait_for(|| health(broker), |health| !health.contains(DIFFER));
+    }
+}
