@@ -303,6 +303,10 @@ pub(super) fn speaker(
     name: Option<&str>,
     generation: i32,
 ) -> Result<Member, BrokerError> {
+    // librdkafka forgets its id when its session expires, and still commits under its last generation.
+    if id.is_empty() {
+        return Err(BrokerError::NoMemberId);
+    }
     Ok(Member {
         member: member(id)?,
         instance: name.map(instance).transpose()?,

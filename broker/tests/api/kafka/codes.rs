@@ -87,6 +87,21 @@ async fn setting_the_offsets_of_an_active_group_is_unknown_member() {
     assert_eq!(code, UNKNOWN_MEMBER_ID);
 }
 
+#[tokio::test]
+async fn a_commit_after_the_session_has_expired_is_unknown_member() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create("t", 1).await;
+    let topic = OffsetCommitRequestTopic::default()
+        .with_name(topic_name("t"))
+        .with_partitions(vec![OffsetCommitRequestPartition::default()]);
+    let commit = OffsetCommitRequest::default()
+        .with_group_id(GroupId("workers".into()))
+        .with_generation_id_or_member_epoch(3)
+        .with_topics(vec![topic]);
+    let code = kafka.ask(8, &commit).await.topics[0].partitions[0].error_code;
+    assert_eq!(code, UNKNOWN_MEMBER_ID);
+}
+
 fn join(group: &GroupId) -> JoinGroupRequest {
     let protocol = JoinGroupRequestProtocol::default().with_name("default".into());
     JoinGroupRequest::default()
