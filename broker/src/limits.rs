@@ -312,6 +312,9 @@ pub const KAFKA_STALL_MAX: Duration = Duration::from_secs(30);
 /// sent.
 pub const KAFKA_ANSWERS_WAITING_MAX: usize = 1_024;
 
+/// Pairs of a producer and a partition with a refused batch that one Kafka connection tracks, 17 bytes each.
+pub const KAFKA_REFUSED_PRODUCERS_MAX: usize = REQUEST_PARTITIONS_MAX;
+
 /// Window of one HTTP/2 stream: never stalls a batch of ordinary size.
 pub const HTTP2_STREAM_WINDOW_BYTES: u32 = 8 << 20;
 

@@ -27,7 +27,7 @@ pub(super) enum Reply {
     Answer(Box<Answer>),
     /// The client expects nothing.
     Nothing,
-    /// The client expects nothing, and has to learn that something is wrong.
+    /// Closes the connection, for a failure that no response can report.
     Close,
 }
 

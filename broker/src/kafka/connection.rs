@@ -70,6 +70,7 @@ pub(super) async fn serve(broker: Arc<Broker>, mut connection: Connection) {
         principal: Principal::anonymous().directly(!is_door),
         client,
         cutoff: cutoff.clone(),
+        pipelines: Arc::default(),
         broker,
     };
     let (read, write) = connection.split();

@@ -18,6 +18,7 @@ mod members;
 mod metadata;
 mod names;
 mod offsets;
+mod pipeline;
 mod produce;
 mod request;
 mod settings;
@@ -27,9 +28,11 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use futures::StreamExt as _;
+use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 use self::address::Address;
+use self::pipeline::Pipelines;
 use crate::auth::Principal;
 use crate::facade::Broker;
 use crate::net::{Cutoff, Incoming};
@@ -45,6 +48,8 @@ struct Caller {
     client: Option<SocketAddr>,
     /// Ends the connection.
     cutoff: Cutoff,
+    /// Shared with the pending produce responses.
+    pipelines: Arc<Mutex<Pipelines>>,
 }
 
 /// The first of each kind. Else a small request that repeats a name would get a huge answer.

@@ -10,6 +10,7 @@ use headwater_kafka::messages::{
     InitProducerIdRequest, InitProducerIdResponse, ProduceRequest, ProduceResponse,
 };
 use headwater_kafka::{ErrorCode, Response, Str};
+use headwater_record::BatchHeader;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::answer::Reply;
@@ -49,6 +50,9 @@ pub(super) fn append(
     let mut topics = Vec::with_capacity(request.topic_data.len());
     for data in request.topic_data {
         let topic = names::topic(caller, &image, Action::Produce, &data.name);
+        // Also of batches that are refused before they are verified.
+        let header = |part: &PartitionProduceData| BatchHeader::decode(part.records.as_ref()?).ok();
+        let headers: Vec<_> = data.partition_data.iter().map(header).collect();
         let mut begin = |part: PartitionProduceData| {
             let begun = match (&acks, &topic) {
                 (Err(code), _) => Err((i16::from(*code), None)),
@@ -64,18 +68,29 @@ pub(super) fn append(
             (part.index, begun)
         };
         let parts: Vec<_> = data.partition_data.into_iter().map(&mut begin).collect();
-        topics.push((data.name, parts));
+        topics.push((data.name, parts, headers));
     }
     let metrics = caller.broker.metrics.clone();
+    let pipelines = caller.pipelines.clone();
     async move {
         let mut responses = Vec::with_capacity(topics.len());
-        for (name, parts) in topics {
+        for (name, parts, headers) in topics {
             let ended = parts
                 .into_iter()
                 .map(|(index, begun)| end(&metrics, index, begun));
+            let mut partition_responses = join_all(ended).await;
+            let mut pipelines = pipelines.lock();
+            for (header, response) in headers.iter().zip(&mut partition_responses) {
+                if let Some(header) = header {
+                    pipelines.amend(&name, header, response);
+                }
+            }
+            if pipelines.is_over_limit() {
+                return Reply::Close;
+            }
             responses.push(TopicProduceResponse {
                 name,
-                partition_responses: join_all(ended).await,
+                partition_responses,
             });
         }
         let mut parts = responses

@@ -22,7 +22,7 @@ pub(super) async fn start(dirs: Vec<TempDir>) -> Vec<Harness> {
 }
 
 /// The same with more settings.
-async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec<Harness> {
+pub(super) async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec<Harness> {
     let first = format!("127.0.0.1:{}", port::free_port());
     let start = |(number, dir): (usize, TempDir)| {
         let first = first.clone();

@@ -4,6 +4,7 @@ mod client;
 mod codes;
 mod epochs;
 mod frames;
+mod pipelined;
 
 use bytes::Bytes;
 use headwater_record::{BatchBuilder, Compression, ProducerIdentity, Record};

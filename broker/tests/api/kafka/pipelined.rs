@@ -1,0 +1,74 @@
+//! Batches behind a retryably refused one never get the code after which librdkafka duplicates records.
+
+use headwater_core::metadata::Command;
+
+use super::*;
+use crate::cluster;
+
+const CORRUPT_MESSAGE: i16 = 2;
+const NOT_LEADER: i16 = 6;
+const NOT_ENOUGH_REPLICAS: i16 = 19;
+
+fn numbered(base_sequence: i32) -> Bytes {
+    let producer = ProducerIdentity {
+        id: 7,
+        epoch: 0,
+        base_sequence,
+    };
+    let mut builder = BatchBuilder::new(Compression::None).producer(producer);
+    builder.push(&Record::default()).unwrap();
+    builder.build().unwrap().bytes().clone()
+}
+
+async fn codes(kafka: &mut Client, batches: &[Bytes]) -> Vec<i16> {
+    let stored = produce(kafka, "t", batches).await;
+    stored.into_iter().map(|(code, _)| code).collect()
+}
+
+#[tokio::test]
+async fn batches_behind_a_refused_one_are_retryable_until_it_is_resent() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    assert_eq!(codes(&mut kafka, &[numbered(0)]).await, [UNKNOWN_TOPIC]);
+    harness.create("t", 1).await;
+    let behind = codes(&mut kafka, &[1, 2].map(numbered)).await;
+    assert_eq!(behind, [NOT_ENOUGH_REPLICAS; 2]);
+    let resent = produce(&mut kafka, "t", &[0, 1, 2].map(numbered)).await;
+    assert_eq!(resent, [(0, 0), (0, 1), (0, 2)]);
+}
+
+#[tokio::test]
+async fn a_real_gap_is_reported_after_a_refusal_too() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create("t", 1).await;
+    let mut damaged = numbered(1).to_vec();
+    *damaged.last_mut().unwrap() ^= 1;
+    let damaged = Bytes::from(damaged);
+    let sent = [numbered(0), damaged.clone(), numbered(2), numbered(2)];
+    let abandoned = [0, CORRUPT_MESSAGE, NOT_ENOUGH_REPLICAS, OUT_OF_ORDER];
+    assert_eq!(codes(&mut kafka, &sent).await, abandoned);
+    let skipped = codes(&mut kafka, &[damaged, numbered(3)]).await;
+    assert_eq!(skipped, [CORRUPT_MESSAGE, OUT_OF_ORDER]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leadership_that_arrives_between_two_batches_makes_no_gap() {
+    let dirs = [(); 2].map(|()| cluster::empty()).into();
+    let mut brokers = cluster::start_with(dirs, &[("listen.kafka_brokers", "all")]).await;
+    brokers[0].create("t", 1).await;
+    for harness in &brokers {
+        cluster::wait(harness, "t", |partition| partition.isr.len() == 2).await;
+    }
+    let image = brokers[0].broker.image();
+    let leader = image.topics().next().unwrap().partitions[0].leader.unwrap();
+    brokers.sort_by_key(|harness| cluster::own(harness) == leader);
+    let mut kafka = Client::connect(&brokers[0]).await;
+    assert_eq!(codes(&mut kafka, &[numbered(0)]).await, [NOT_LEADER]);
+
+    let old = brokers[1].broker.facade();
+    let fence = Command::FenceBroker(image.broker(leader).unwrap().peer());
+    old.metadata.propose(fence).await.unwrap();
+    cluster::wait(&brokers[0], "t", |now| now.leader != Some(leader)).await;
+    brokers[0].broker.facade().metadata.carried_out().await;
+    let behind = codes(&mut kafka, &[numbered(1)]).await;
+    assert!([NOT_LEADER, NOT_ENOUGH_REPLICAS].contains(&behind[0]));
+}
