@@ -71,8 +71,9 @@ pub const GROUP_ASSIGNMENTS_PER_WINDOW_MAX: u64 = 30;
 /// Findings about groups that are told.
 pub const GROUP_FINDINGS_MAX: usize = 100;
 
-/// Connections to the internal listener: the operator has one or two, and peers will have a few
-/// each.
+/// Window of one stream on the internal listener. A stream that is not read holds this much of its connection's window.
+pub const INTERNAL_STREAM_WINDOW_BYTES: u32 = 1 << 20;
+/// Connections to the internal listener for the operator and joining brokers. Each registered broker adds its own.
 pub const INTERNAL_CONNECTIONS_MAX: usize = 256;
 /// Bytes of one request to the broker's own service on the internal listener; a configuration file
 /// is a few thousand.

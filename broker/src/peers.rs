@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::Image;
+use headwater_core::metadata::{Image, SAFETY_LEVEL};
 use parking_lot::Mutex;
 use tonic::metadata::MetadataValue;
 use tonic::service::Interceptor;
@@ -13,8 +13,8 @@ use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 
 use crate::limits::{
-    HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, PEER_CONNECT_TIMEOUT,
-    PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
+    HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX,
+    PEER_CONNECT_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
 };
 use crate::secret::Secret;
 
@@ -33,10 +33,38 @@ pub const KAFKA_LISTENER: &str = "kafka";
 /// cluster's secret.
 pub type PeerChannel = InterceptedService<Channel, ShowSecret>;
 
+/// Each kind has its own connection to a peer, so that a stalled one blocks no other.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Traffic {
+    /// Raft messages, proposals and joins.
+    Quorum,
+    /// Followers' fetches.
+    Replication,
+    /// Forwarded batches, which the receiver stops reading when its memory is used up.
+    Appends,
+    /// Other forwarded requests.
+    Calls,
+}
+
+impl Traffic {
+    /// Connections that one peer opens.
+    pub(crate) const KINDS: usize = 4;
+
+    /// Brokers below [`SAFETY_LEVEL`] accept a fixed number of connections, so a large cluster shares one per peer until it
+    /// is upgraded.
+    fn in_cluster(self, image: &Image) -> Traffic {
+        let fits = || (image.brokers().count() + 1) * Traffic::KINDS <= INTERNAL_CONNECTIONS_MAX;
+        match image.feature_level() >= SAFETY_LEVEL || fits() {
+            true => self,
+            false => Traffic::Quorum,
+        }
+    }
+}
+
 /// The way to the cluster's other brokers.
 pub struct Peers {
     secret: Arc<Secret>,
-    channels: Mutex<HashMap<String, PeerChannel>>,
+    channels: Mutex<HashMap<(String, Traffic), PeerChannel>>,
     /// Where brokers say that they are: newer than the metadata, which some do not have yet.
     told: Mutex<HashMap<BrokerId, String>>,
 }
@@ -51,14 +79,25 @@ impl Peers {
         }
     }
 
-    /// The connection to a broker; `None` if it has not said where its internal listener is. Must be called within a Tokio
+    /// The quorum's connection to a broker; `None` if it has not said where its internal listener is. Must be called within a Tokio
     /// runtime.
     pub fn to(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
+        self.for_traffic(image, broker, Traffic::Quorum)
+    }
+
+    /// The same for any kind of traffic.
+    pub fn for_traffic(
+        &self,
+        image: &Image,
+        broker: BrokerId,
+        traffic: Traffic,
+    ) -> Option<PeerChannel> {
         let told = self.told.lock().get(&broker).cloned();
-        match told {
-            Some(address) => self.at(&address),
-            None => self.at(image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?),
-        }
+        let address = match &told {
+            Some(address) => address,
+            None => image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?,
+        };
+        self.connect(address, traffic.in_cluster(image))
     }
 
     /// A broker has said where it is.
@@ -71,8 +110,13 @@ impl Peers {
 
     /// The connection to `host:port`; `None` if that is no address.
     pub fn at(&self, address: &str) -> Option<PeerChannel> {
+        self.connect(address, Traffic::Quorum)
+    }
+
+    fn connect(&self, address: &str, traffic: Traffic) -> Option<PeerChannel> {
+        let key = (address.to_owned(), traffic);
         let mut channels = self.channels.lock();
-        if let Some(channel) = channels.get(address) {
+        if let Some(channel) = channels.get(&key) {
             return Some(channel.clone());
         }
         let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
@@ -86,7 +130,7 @@ impl Peers {
             .connect_lazy();
         let show = ShowSecret(self.secret.clone());
         let channel = InterceptedService::new(channel, show);
-        channels.insert(address.to_owned(), channel.clone());
+        channels.insert(key, channel.clone());
         Some(channel)
     }
 }

@@ -17,6 +17,7 @@ use super::Forwarding;
 use super::wire::{APPEND, Terms, json};
 use crate::limits::FORWARD_ANSWER_BYTES_MAX;
 use crate::partition::reply::ReplyTo;
+use crate::peers::Traffic;
 
 /// What is handed on to one broker. Bounded by the memory that the batches hold.
 pub(super) enum Handed {
@@ -111,7 +112,7 @@ async fn open(
     forwarding: &Forwarding,
     leader: BrokerId,
 ) -> Result<(Requests, Receiving<v1::AppendResponse>), Status> {
-    let channel = forwarding.channel(leader)?;
+    let channel = forwarding.channel_for(leader, Traffic::Appends)?;
     let (requests, body) = mpsc::channel(1);
     let body = ReceiverStream::new(body);
     let answers = call(channel, APPEND, body, FORWARD_ANSWER_BYTES_MAX);

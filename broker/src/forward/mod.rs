@@ -18,7 +18,7 @@ use tonic::Status;
 
 use self::appends::Handed;
 pub use self::groups::{GroupQuestion, LOOK_INTERVAL};
-use crate::peers::{Images, PeerChannel, Peers};
+use crate::peers::{Images, PeerChannel, Peers, Traffic};
 
 /// The way of requests to other brokers.
 pub struct Forwarding {
@@ -39,7 +39,11 @@ impl Forwarding {
     }
 
     pub(crate) fn channel(&self, broker: BrokerId) -> Result<PeerChannel, Status> {
-        let channel = self.peers.to(&(self.image)(), broker);
+        self.channel_for(broker, Traffic::Calls)
+    }
+
+    fn channel_for(&self, broker: BrokerId, traffic: Traffic) -> Result<PeerChannel, Status> {
+        let channel = self.peers.for_traffic(&(self.image)(), broker, traffic);
         channel.ok_or_else(|| Status::unavailable("the address of the other broker is not known"))
     }
 }

@@ -17,6 +17,7 @@ use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
+use tokio_util::task::AbortOnDropHandle;
 use tonic::service::{InterceptorLayer, Routes};
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
@@ -33,12 +34,12 @@ use crate::auth::Principal;
 use crate::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
 use crate::facade::Broker;
 use crate::limits::{
-    INTERNAL_CONNECTIONS_MAX, INTERNAL_REQUEST_BYTES_MAX, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
-    QUORUM_REQUEST_BYTES_MAX,
+    HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX, INTERNAL_REQUEST_BYTES_MAX,
+    INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
 };
 use crate::metadata::MetadataHandle;
 use crate::net::{Incoming, Places};
-use crate::peers::Peers;
+use crate::peers::{Peers, Traffic};
 use crate::replication::Leaders;
 use crate::secret::Secret;
 use crate::standing::{Admission, Member, Standing, Station};
@@ -75,6 +76,8 @@ pub(crate) async fn serve(
         Default::default(),
         Default::default(),
     );
+    let growing = grow_with_cluster(places.clone(), metadata.clone());
+    let _growing = AbortOnDropHandle::new(tokio::spawn(growing));
     let incoming = Incoming::new(listener, places);
     let ending = unserved.clone();
     let services: OnceLock<Routes> = OnceLock::new();
@@ -111,6 +114,8 @@ pub(crate) async fn serve(
         Ok(request)
     });
     let served = Server::builder()
+        .initial_stream_window_size(INTERNAL_STREAM_WINDOW_BYTES)
+        .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
         .layer(authenticate)
@@ -119,6 +124,23 @@ pub(crate) async fn serve(
         .await;
     if let Err(error) = served {
         tracing::error!(%error, "the internal listener has failed");
+    }
+}
+
+/// Admits each broker's connections twice over, because a broken one counts until its keepalive fails.
+async fn grow_with_cluster(places: Places, mut metadata: watch::Receiver<Option<MetadataHandle>>) {
+    let opened = metadata.wait_for(Option::is_some).await.ok();
+    let Some(metadata) = opened.and_then(|metadata| metadata.clone()) else {
+        return;
+    };
+    let (mut topology, mut admitted) = (metadata.watch_topology(), 0);
+    loop {
+        let brokers = metadata.image().brokers().count().max(admitted);
+        places.add((brokers - admitted) * 2 * Traffic::KINDS);
+        admitted = brokers;
+        if topology.changed().await.is_err() {
+            return;
+        }
     }
 }
 

@@ -33,6 +33,11 @@ impl Places {
             refused,
         }
     }
+
+    /// Raises the limit.
+    pub(crate) fn add(&self, connections: usize) {
+        self.free.add_permits(connections);
+    }
 }
 
 /// Accepts connections while there are places; the one too many is closed at once.

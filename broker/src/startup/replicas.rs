@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::data::Replication;
 use crate::facade::Broker;
-use crate::peers::Peers;
+use crate::peers::{Peers, Traffic};
 use crate::replication::{Followers, log_ends};
 
 /// Goes on until `stopped`. Without a way to other brokers there is nobody to follow.
@@ -26,7 +26,9 @@ pub(super) async fn run(
         image: Arc::new(move || metadata.image()),
         fetches: replication.fetches,
         registry: broker.registry.clone(),
-        connect: Arc::new(move |image, broker| peers.to(image, broker)),
+        connect: Arc::new(move |image, broker| {
+            peers.for_traffic(image, broker, Traffic::Replication)
+        }),
     };
     tokio::select! {
         () = followers.run(stopped) => {}
