@@ -27,6 +27,7 @@ pub mod metrics;
 pub mod net;
 pub mod partition;
 pub mod peers;
+pub mod recover;
 pub mod replication;
 pub mod restore;
 mod secret;

@@ -79,6 +79,13 @@ pub const NAMED_PRODUCER_UNUSED_MS_MIN: i64 = 7 * 24 * 60 * 60 * 1_000;
 pub const PRODUCER_ID_BLOCK: u32 = 1_000;
 /// Producer ids that one command may allocate.
 pub const PRODUCER_ID_BLOCK_MAX: u32 = 1_000_000;
+
+/// Terms, indexes, revisions and producer ids that a quorum recovery skips, because the lost majority may have used them.
+pub const RECOVERY_GAP: u64 = 1_000_000_000;
+/// The same for leader epochs, which have 31 bits.
+pub const RECOVERY_LEADER_EPOCH_GAP: u32 = 100_000;
+/// The same for broker ids.
+pub const RECOVERY_BROKER_ID_GAP: u32 = 100;
 /// Incarnations that a data directory keeps unconfirmed. One is added at each start and once a
 /// minute. Without a quorum the list fills in 17 hours, and then keeps its oldest and its newest half.
 pub const INCARNATIONS_MAX: usize = 1_024;

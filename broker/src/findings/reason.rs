@@ -49,7 +49,7 @@ findings! {
         "repair or restore the named file, then restart the broker";
     QuorumLost "QUORUM_LOST" Critical,
         "The metadata quorum has no leader. Writes and metadata changes stop.",
-        "restart the brokers that are down: the quorum needs a majority of its voters";
+        "restart the brokers that are down: the quorum needs a majority of its voters; if their disks are lost, run `headwater quorum recover`";
     NoLeader "NO_LEADER" Critical,
         "All brokers with a complete copy of a partition are down.",
         "restart the in-sync brokers that `headwater topic describe` lists; if they are lost, run `headwater cluster elect-leader`";
@@ -101,6 +101,9 @@ findings! {
     MetadataRecovered "METADATA_RECOVERED" Info,
         "An incomplete, unacknowledged entry was truncated from the metadata log.",
         "none; expected after a crash or power loss";
+    MetadataDamaged "METADATA_DAMAGED" Warning,
+        "A broker's quorum log or vote was damaged. It keeps its partitions and fetches the metadata from the others.",
+        "check the disk, and restart the broker to clear this finding; if the others have no majority, run `headwater quorum recover` on one of them; without other brokers, restore a copy of the data directory or run `headwater restore`";
     WasPoisoned "WAS_POISONED" Warning,
         "An earlier run could not sync. The log was read again from the disk.",
         "check the disk and its kernel log";

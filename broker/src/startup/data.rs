@@ -177,7 +177,7 @@ fn open_all(
         belonging,
         &ways,
         &disk,
-        (&clock, &session),
+        (&clock, &session, &findings),
         incarnation,
     )
     .with_context(|| format!("in the data directory {data_dir}"))?;

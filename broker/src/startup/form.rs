@@ -101,11 +101,13 @@ pub(super) fn open(
     belonging: Belonging,
     ways: &Ways,
     disk: &Arc<dyn Disk>,
-    (clock, session): (&Clock, &Session),
+    (clock, session, findings): (&Clock, &Session, &Findings),
     incarnation: IncarnationId,
 ) -> anyhow::Result<(Metadata, RegisterBroker)> {
     let format = Format::of_disk(&**disk);
-    let is_member = belonging.joined.is_some() || format == Some(Format::Quorum);
+    // The log's header may be the damaged part.
+    let was_member = format.is_none() && identity.broker().is_some() && Quorum::has_files(&**disk)?;
+    let is_member = belonging.joined.is_some() || was_member || format == Some(Format::Quorum);
     let own = belonging.joined.or(identity.broker());
     let Some(own) = own.filter(|_| is_member) else {
         let mut alone = LocalBackend::open(disk.clone())?;
@@ -114,10 +116,17 @@ pub(super) fn open(
         let registration = registration(settings, identity, &ways.listeners);
         return Ok((Metadata::Alone(alone), registration));
     };
-    let quorum = match format {
-        Some(_) => Quorum::open(disk.clone(), own),
-        None => Quorum::join(disk.clone(), own),
-    }?;
+    let (quorum, damage) = match format.is_some() || was_member {
+        true => Quorum::open_or_rejoin(disk.clone(), own, incarnation)?,
+        false => (Quorum::join(disk.clone(), own)?, Vec::new()),
+    };
+    for damage in damage {
+        let message = format!(
+            "{damage}; the file was set aside, and the broker serves once it has the quorum's metadata"
+        );
+        let name = &settings.node_name;
+        findings.add(Finding::new(FindingReason::MetadataDamaged, name, message));
+    }
     if belonging.joined.is_some() {
         identity.joined(own)?;
     }

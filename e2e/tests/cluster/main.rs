@@ -9,6 +9,7 @@ mod fault;
 mod fixture;
 mod load;
 mod lost_disk;
+mod recovery;
 mod replicas;
 mod stage;
 mod tier_owners;

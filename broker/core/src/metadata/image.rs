@@ -10,6 +10,7 @@ mod log_ends;
 mod moves;
 mod placement;
 mod producers;
+mod recover;
 mod repair;
 mod restore;
 #[cfg(test)]

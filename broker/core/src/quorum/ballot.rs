@@ -8,7 +8,7 @@ use headwater_log::planted::{self, Bug};
 use crate::ids::BrokerId;
 use crate::metadata::{MarkFile, MarkState, MetadataError, damaged};
 
-const FILE: &str = "metadata/vote";
+pub(super) const FILE: &str = "metadata/vote";
 
 /// The present term, and who was given this broker's vote in it. The file has the form of the log's mark: the term in the
 /// place of the generation, the candidate in that of the end.
@@ -21,14 +21,18 @@ pub(super) struct Ballot {
 impl Ballot {
     /// Begins with term 0, in which nobody stands.
     pub(super) fn create(disk: &dyn Disk) -> Result<Ballot, MetadataError> {
+        Ballot::create_in_term(disk, 0)
+    }
+
+    pub(super) fn create_in_term(disk: &dyn Disk, term: u64) -> Result<Ballot, MetadataError> {
         let dir = Path::new("metadata");
         let made = disk.create_dir_all(dir);
         made.map_err(MetadataError::io("create", dir))?;
         let (mut file, _) = MarkFile::open(disk, Path::new(FILE))?;
-        file.write_both(0, 0)?;
+        file.write_both(term, 0)?;
         Ok(Ballot {
             file,
-            term: 0,
+            term,
             candidate: None,
         })
     }
@@ -38,11 +42,9 @@ impl Ballot {
         let (mut file, state) = MarkFile::open(disk, Path::new(FILE))?;
         match state {
             MarkState::None => Err(damaged(FILE, 0, "neither slot of the vote can be read")),
-            MarkState::Some { mark, slot_lost } => {
-                // A slot that cannot be read was being written when the power failed: nobody heard of it.
-                if slot_lost {
-                    file.write_both(mark.generation, mark.end)?;
-                }
+            MarkState::Some { mark, .. } => {
+                // A vote is sent only once both slots hold it. A crash may have left them different.
+                file.write_both(mark.generation, mark.end)?;
                 let candidate = u32::try_from(mark.end).unwrap_or(0);
                 Ok(Ballot {
                     file,
@@ -76,6 +78,8 @@ impl Ballot {
         if (saved.generation, saved.end) == (self.term, candidate) {
             return Ok(());
         }
-        planted::unless(Bug::VoteUnwritten, || self.file.write(self.term, candidate))
+        planted::unless(Bug::VoteUnwritten, || {
+            self.file.write_both(self.term, candidate)
+        })
     }
 }

@@ -91,6 +91,10 @@ impl Quorum {
     }
 
     fn answer(&mut self, context: &Context, to: BrokerId, has: u64, is_refused: bool) {
+        let has = match self.rejoin {
+            Some(_) => has.min(self.committed),
+            None => has,
+        };
         let term = self.ballot.term();
         self.send(context, to, term, Body::Appended { has, is_refused });
     }

@@ -27,7 +27,9 @@ mod follow;
 mod lead;
 mod log;
 mod message;
+mod rejoin;
 mod stand;
+mod survivor;
 #[cfg(test)]
 mod tests;
 mod upkeep;
@@ -46,7 +48,9 @@ use self::lead::Leading;
 use self::log::Log;
 use self::message::Body;
 pub use self::message::Message;
+use self::rejoin::Rejoin;
 use self::stand::Candidate;
+pub use self::survivor::Survivor;
 pub use self::voters::Voters;
 use crate::ids::BrokerId;
 use crate::metadata::{Applied, EncodedCommand, Image, LocalBackend, MetadataError, Refused};
@@ -151,6 +155,8 @@ pub struct Quorum {
     contacts: BTreeMap<BrokerId, Contact>,
     /// When the leader was last asked for news of which this broker has all, by this broker's clock.
     followed_ms: Option<u64>,
+    /// Set until the broker has caught up after damage to its log or vote.
+    rejoin: Option<Rejoin>,
     outputs: Vec<Output>,
 }
 
@@ -207,6 +213,7 @@ impl Quorum {
             patience_ms: 0,
             contacts: BTreeMap::new(),
             followed_ms: None,
+            rejoin: None,
             outputs: Vec::new(),
             log,
         }
@@ -255,6 +262,7 @@ impl Quorum {
         self.log.save()?;
         self.commit();
         self.apply()?;
+        self.finish_rejoin()?;
         self.spread(context);
         Ok(std::mem::take(&mut self.outputs))
     }
@@ -280,6 +288,12 @@ impl Quorum {
         from: BrokerId,
         message: Message,
     ) -> Result<(), MetadataError> {
+        // Brokers that a recovery gave up can elect a leader among themselves. A decommissioned one only acknowledges.
+        let is_acknowledgement =
+            matches!(message.body, Body::Appended { .. }) && message.term <= self.ballot.term();
+        if self.image.is_retired(from) && !self.log.voters().has(from) && !is_acknowledgement {
+            return Ok(());
+        }
         self.contacts
             .entry(from)
             .or_default()
@@ -352,7 +366,10 @@ impl Quorum {
         let message = Message {
             term,
             sent_ms: context.now_ms,
-            echo_ms: contact.last_sent_ms(),
+            echo_ms: match self.rejoin {
+                Some(_) => 0,
+                None => contact.last_sent_ms(),
+            },
             body,
         };
         self.outputs.push(Output::Send { to, message });

@@ -35,6 +35,9 @@ impl Quorum {
     fn stand(&mut self, context: &Context, is_trial: bool) {
         self.follow(None);
         self.calm(context);
+        if self.rejoin.is_some() {
+            return;
+        }
         let term = self.ballot.term() + 1;
         if !is_trial {
             self.ballot.enter(term);
@@ -82,7 +85,8 @@ impl Quorum {
             self.enter(context, term);
         }
         let present = self.ballot.term();
-        let is_granted = last >= self.log.last()
+        let is_granted = self.rejoin.is_none()
+            && last >= self.log.last()
             && match is_trial {
                 true => term > present,
                 false => term == present && self.ballot.give(from),

@@ -18,6 +18,8 @@ pub(crate) mod produce;
 pub(crate) mod quickstart;
 pub(crate) mod quorum;
 #[cfg(feature = "embedded")]
+mod recover;
+#[cfg(feature = "embedded")]
 pub(crate) mod restore;
 pub(crate) mod tier;
 pub(crate) mod topic;

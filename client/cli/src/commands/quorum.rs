@@ -12,11 +12,21 @@ use crate::session::Session;
 pub(crate) enum Command {
     /// Show the quorum's leader and voters
     Status(#[command(flatten)] OutputArgs),
+    /// Rebuild a lost quorum from one stopped broker's data directory
+    #[cfg(feature = "embedded")]
+    Recover(super::recover::Args),
 }
 
 /// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
-    let Command::Status(args) = command;
+    match command {
+        Command::Status(args) => status(args, session).await,
+        #[cfg(feature = "embedded")]
+        Command::Recover(args) => super::recover::run(args, session).await,
+    }
+}
+
+async fn status(args: OutputArgs, session: &Session) -> Outcome {
     let doing = "ask the quorum";
     let (admin, _) = session.admin(doing).await?;
     let quorum = admin.quorum().await;

@@ -1,0 +1,50 @@
+//! The image after `headwater quorum recover`.
+
+use std::sync::Arc;
+
+use super::Image;
+use crate::ids::BrokerId;
+use crate::limits::{RECOVERY_BROKER_ID_GAP, RECOVERY_GAP, RECOVERY_LEADER_EPOCH_GAP};
+use crate::metadata::parts::Duty;
+use crate::metadata::refused::Refused;
+
+impl Image {
+    /// Retires every other broker and makes `survivor` the only replica of every partition, with a recorded loss. Topics
+    /// keep their replication factors.
+    ///
+    /// The lost majority may have committed changes that this image lacks, so every counter skips a gap. Producer names are
+    /// forgotten because their epochs may have risen.
+    pub fn recovered(mut self, survivor: BrokerId) -> Result<Image, Refused> {
+        let mut replicas = 0;
+        for topic in self.all_topics_mut().map(Arc::make_mut) {
+            topic.two_in_sync = false;
+            replicas += topic.partitions.len();
+            for partition in &mut topic.partitions {
+                partition.replicas = vec![survivor];
+                partition.moving_to.clear();
+                partition.offline.clear();
+                partition.leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
+                partition.epoch += 1;
+                partition.lead_alone(survivor);
+            }
+        }
+        let own = self.brokers.get_mut(&survivor);
+        let own = own.ok_or(Refused::BrokerNotFound { broker: survivor })?;
+        (own.duty, own.fenced, own.replicas) = (Duty::Full, false, replicas);
+        let mut lost = Vec::new();
+        for broker in self.brokers.values_mut().filter(|it| it.id != survivor) {
+            broker.duty = Duty::Leaving;
+            lost.push(broker.id);
+        }
+        for broker in lost {
+            self.retire_broker(broker)?;
+        }
+        self.disruption_token = None;
+        self.named_producers = Arc::default();
+        self.revision.0 += RECOVERY_GAP;
+        self.next_producer.0 = self.next_producer.0.saturating_add_unsigned(RECOVERY_GAP);
+        self.next_broker.0 += RECOVERY_BROKER_ID_GAP;
+        self.first_leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
+        Ok(self)
+    }
+}

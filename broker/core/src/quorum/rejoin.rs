@@ -1,0 +1,144 @@
+//! Rejoining after damage to the Raft log or the vote.
+//!
+//! The broker may have forgotten entries that it acknowledged, and a vote. So it neither votes nor campaigns, acknowledges
+//! only committed entries, and confirms no leader's lease. That ends when it applies the registration of this process. A
+//! majority has committed that entry without it, so it holds every earlier entry, and no candidate can still win with the
+//! forgotten vote.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use headwater_log::Disk;
+
+use super::ballot::{self, Ballot};
+use super::log::Log;
+use super::{Quorum, Voters};
+use crate::ids::{BrokerId, IncarnationId};
+use crate::metadata::{Image, MetadataError};
+
+/// Present from before a damaged file is replaced until the broker has caught up.
+const MARKER: &str = "metadata/rejoining";
+const DIR: &str = "metadata";
+const LOG: &str = "metadata/log";
+
+pub(super) struct Rejoin {
+    disk: Arc<dyn Disk>,
+    incarnation: IncarnationId,
+}
+
+impl Quorum {
+    /// Whether a data directory has files that only a member of a quorum writes.
+    pub fn has_files(disk: &dyn Disk) -> Result<bool, MetadataError> {
+        Ok(exists(disk, ballot::FILE)? || exists(disk, MARKER)?)
+    }
+
+    /// As [`Quorum::open`], but renames a damaged log or vote to `*.damaged` and rejoins. The caller must then register
+    /// `incarnation`. Also returns a description of each damaged file.
+    pub fn open_or_rejoin(
+        disk: Arc<dyn Disk>,
+        own: BrokerId,
+        incarnation: IncarnationId,
+    ) -> Result<(Quorum, Vec<String>), MetadataError> {
+        let mut damage = Vec::new();
+        let (log, image) = match Log::open(disk.clone()) {
+            Ok(opened) => opened,
+            Err(error) => {
+                damage.push(describe(error)?);
+                write_marker(&*disk)?;
+                set_aside(&*disk, LOG)?;
+                let image = Image::default();
+                (Log::create(disk.clone(), &image)?, image)
+            }
+        };
+        let mut ballot = match Ballot::open(&*disk) {
+            Ok(ballot) => ballot,
+            Err(error) => {
+                damage.push(describe(error)?);
+                // A sole voter has no competitor, and no other broker could commit its registration.
+                if *log.voters() != Voters::alone(own) {
+                    write_marker(&*disk)?;
+                }
+                set_aside(&*disk, ballot::FILE)?;
+                let ballot = Ballot::create(&*disk)?;
+                sync_dir(&*disk)?;
+                ballot
+            }
+        };
+        if log.last().term > ballot.term() {
+            ballot.enter(log.last().term);
+        }
+        let mut quorum = Quorum::new(own, log, ballot, image);
+        quorum.rejoin = exists(&*disk, MARKER)?.then_some(Rejoin { disk, incarnation });
+        Ok((quorum, damage))
+    }
+
+    pub(super) fn finish_rejoin(&mut self) -> Result<(), MetadataError> {
+        let (Some(rejoin), Some(leader)) = (&self.rejoin, self.leader) else {
+            return Ok(());
+        };
+        let registered = self.image.broker(self.own).map(|own| own.incarnation);
+        if registered == Some(rejoin.incarnation) {
+            self.ballot.give(leader);
+            self.ballot.save()?;
+            remove_marker(&*rejoin.disk)?;
+            self.rejoin = None;
+        }
+        Ok(())
+    }
+}
+
+/// Passes on every error that is not damage.
+fn describe(error: MetadataError) -> Result<String, MetadataError> {
+    match error {
+        MetadataError::Damaged {
+            path,
+            position,
+            detail,
+            ..
+        } => Ok(format!(
+            "{} is damaged at byte {position}: {detail}",
+            path.display()
+        )),
+        error => Err(error),
+    }
+}
+
+fn exists(disk: &dyn Disk, path: &str) -> Result<bool, MetadataError> {
+    let path = Path::new(path);
+    let exists = disk.exists(path);
+    exists.map_err(MetadataError::io("look for", path))
+}
+
+fn sync_dir(disk: &dyn Disk) -> Result<(), MetadataError> {
+    let dir = Path::new(DIR);
+    disk.sync_dir(dir).map_err(MetadataError::io("sync", dir))
+}
+
+fn write_marker(disk: &dyn Disk) -> Result<(), MetadataError> {
+    let path = Path::new(MARKER);
+    let created = disk.open(path, true).and_then(|file| file.sync());
+    created.map_err(MetadataError::io("create", path))?;
+    sync_dir(disk)
+}
+
+pub(super) fn is_rejoining(disk: &dyn Disk) -> Result<bool, MetadataError> {
+    exists(disk, MARKER)
+}
+
+pub(super) fn remove_marker(disk: &dyn Disk) -> Result<(), MetadataError> {
+    if is_rejoining(disk)? {
+        let path = Path::new(MARKER);
+        let removed = disk.remove_file(path);
+        removed.map_err(MetadataError::io("remove", path))?;
+    }
+    sync_dir(disk)
+}
+
+fn set_aside(disk: &dyn Disk, file: &str) -> Result<(), MetadataError> {
+    if exists(disk, file)? {
+        let path = Path::new(file);
+        let renamed = disk.rename(path, &path.with_extension("damaged"));
+        renamed.map_err(MetadataError::io("rename", path))?;
+    }
+    sync_dir(disk)
+}

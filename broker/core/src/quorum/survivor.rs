@@ -1,0 +1,67 @@
+//! Offline recovery: replaces a lost quorum by one with a single voter.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use headwater_log::Disk;
+
+use super::ballot::{self, Ballot};
+use super::log::Log;
+use super::message::Snapshot;
+use super::{Position, Voters, rejoin};
+use crate::ids::BrokerId;
+use crate::limits::RECOVERY_GAP;
+use crate::metadata::{Image, MarkFile, MetadataError, encode_image};
+
+/// The Raft state of a stopped broker.
+pub struct Survivor {
+    /// Includes every entry of the log, because the commit index is not persisted.
+    pub image: Image,
+    /// The last entry of the log.
+    pub last: Position,
+    /// The newest configuration in the log.
+    pub voters: Voters,
+    /// The broker has not caught up after damage to its log or vote.
+    pub is_rejoining: bool,
+    disk: Arc<dyn Disk>,
+    log: Log,
+}
+
+impl Survivor {
+    /// Reads the log as a start does, which truncates an incomplete last entry.
+    pub fn open(disk: Arc<dyn Disk>) -> Result<Survivor, MetadataError> {
+        let (log, mut image) = Log::open(disk.clone())?;
+        let indexes = log.start().index + 1..=log.last().index;
+        for entry in indexes.filter_map(|index| log.entry(index)) {
+            if let Some(command) = entry.command()? {
+                // Rejected commands are logged too.
+                drop(image.apply(&command));
+            }
+        }
+        Ok(Survivor {
+            image,
+            last: log.last(),
+            voters: log.voters().clone(),
+            is_rejoining: rejoin::is_rejoining(&*disk)?,
+            disk,
+            log,
+        })
+    }
+
+    /// Makes `own` the only voter, with `image`. The rename of the new log commits.
+    pub fn form_quorum(mut self, own: BrokerId, image: &Image) -> Result<(), MetadataError> {
+        let (vote, _) = MarkFile::open(&*self.disk, Path::new(ballot::FILE))?;
+        let term = vote.mark().generation.max(self.last.term) + RECOVERY_GAP;
+        Ballot::create_in_term(&*self.disk, term)?;
+        self.log.install(&Snapshot {
+            last: Position {
+                term,
+                index: self.last.index + RECOVERY_GAP,
+            },
+            checksum: 0,
+            voters: Voters::alone(own),
+            image: encode_image(image).into(),
+        })?;
+        rejoin::remove_marker(&*self.disk)
+    }
+}

@@ -1,0 +1,119 @@
+//! `headwater quorum recover`.
+
+use std::path::PathBuf;
+
+use headwater_broker::recover::{LocalCopy, PartitionPlan, Plan, Recovery};
+use serde::Serialize;
+
+use crate::failure::{Failure, Outcome};
+use crate::output::{Answer, OutputArgs, columns, facts, print};
+use crate::session::Session;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Data directory of the surviving broker, which must be stopped
+    #[arg(long, value_name = "DIR")]
+    data_dir: PathBuf,
+    /// The cluster's tier.url, to keep uploads that this broker does not know
+    #[arg(long, value_name = "URL")]
+    tier: Option<String>,
+    /// Directory with credential files [default: the environment or the machine's role]
+    #[arg(long, value_name = "DIR", requires = "tier")]
+    credentials_dir: Option<PathBuf>,
+    /// Do not read the tier; uploads that this broker does not know are deleted later
+    #[arg(long, conflicts_with = "tier")]
+    ignore_tier: bool,
+    /// Show what may be lost and change nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Skip confirmation
+    #[arg(short, long)]
+    yes: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
+    let failed = |error| Failure::new("cannot recover the quorum").why(format!("{error:#}"));
+    let mut recovery = Recovery::open(&args.data_dir).map_err(failed)?;
+    if let Some(url) = &args.tier {
+        let read = recovery.read_tier(url, args.credentials_dir.as_deref());
+        read.await.map_err(failed)?;
+    } else if recovery.has_tier() && !args.ignore_tier {
+        return Err(Failure::usage("this cluster has a tier")
+            .why("it may hold records that this broker's metadata does not know")
+            .fix("add --tier with the brokers' tier.url, or --ignore-tier"));
+    }
+    let view = PlanView(recovery.plan());
+    print(args.output.output, &view)?;
+    if !view.0.is_needed {
+        let note = "nothing to recover: this broker is the only voter; start it";
+        session.talk.note(note);
+    } else if !args.dry_run {
+        let question =
+            "give up all other brokers permanently, with the records that only they hold?";
+        session.talk.confirm(question, args.yes)?;
+        recovery.apply().map_err(failed)?;
+        let backup = view.0.backup_dir.display();
+        session.talk.note(format!(
+            "recovered; the old metadata is in {backup}. Check this broker's topics.* settings, which become the \
+             cluster's defaults, and start it"
+        ));
+    }
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct PlanView(Plan);
+
+impl Answer for PlanView {
+    fn table(&self) -> String {
+        let plan = &self.0;
+        let (term, index) = (plan.term, plan.index);
+        let metadata = format!("up to index {index} in term {term}; later changes are lost");
+        let row = |it: &PartitionPlan| {
+            let copy = match it.local_copy {
+                LocalCopy::Complete => "complete as of that index",
+                LocalCopy::OutOfSync => "out of sync, may lack records",
+                LocalCopy::Absent => "no replica",
+            };
+            let tier = it
+                .tier_end_offset
+                .map_or("-".to_owned(), |end| end.to_string());
+            vec![
+                it.topic.clone(),
+                it.partition.to_string(),
+                copy.to_owned(),
+                tier,
+            ]
+        };
+        let header = ["topic", "partition", "local copy", "tier end"];
+        let mut sections = vec![
+            facts(&[
+                ("survivor", plan.broker_id.to_string()),
+                ("given up", self.names().join(", ")),
+                ("metadata", metadata),
+            ]),
+            columns(&header, &[1, 3], plan.partitions.iter().map(row)),
+        ];
+        for (title, commands) in [
+            (
+                "After the start, these topics are unavailable until you run:",
+                &plan.commands_for_writes,
+            ),
+            (
+                "After new brokers have joined, rebuild the replicas:",
+                &plan.commands_for_replicas,
+            ),
+        ] {
+            if !commands.is_empty() {
+                sections.push(format!("{title}\n  {}", commands.join("\n  ")));
+            }
+        }
+        sections.join("\n\n")
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.0.brokers_given_up.iter().map(u32::to_string).collect()
+    }
+}
