@@ -359,6 +359,12 @@ pub const QUORUM_WAIT: Duration = Duration::from_secs(10);
 /// How long the quorum's leader may take to put a command into its log, which waits for no other broker.
 pub const QUORUM_PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Time for another broker to report its cluster and id, which it has in memory. Includes [`PEER_CONNECT_TIMEOUT`].
+pub const PEER_IDENTIFY_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Minimum time between warnings about brokers of another cluster, which redial every [`QUORUM_REDIAL`].
+pub const FOREIGN_WARNING_INTERVAL: Duration = Duration::from_secs(30);
+
 /// Before a broker that could not be reached is tried again.
 pub const QUORUM_REDIAL: Duration = Duration::from_millis(100);
 

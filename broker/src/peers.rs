@@ -1,11 +1,14 @@
 //! The way to the internal listeners of the cluster's other brokers.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Image, SAFETY_LEVEL};
+use headwater_proto::internal::v1::GetBrokerRequest;
+use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
 use parking_lot::Mutex;
+use tokio::time::timeout;
 use tonic::metadata::MetadataValue;
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
@@ -14,7 +17,7 @@ use tonic::{Request, Status};
 
 use crate::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX,
-    PEER_CONNECT_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
+    PEER_CONNECT_TIMEOUT, PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
 };
 use crate::secret::Secret;
 
@@ -28,6 +31,8 @@ pub type Listeners = BTreeMap<String, String>;
 pub const INTERNAL_LISTENER: &str = "internal";
 /// The listener for Kafka clients.
 pub const KAFKA_LISTENER: &str = "kafka";
+/// Carries the sender's cluster id in every request between brokers.
+pub(crate) const CLUSTER_HEADER: &str = "headwater-cluster";
 
 /// A connection to another broker, which comes about with the first call and again after it broke. Its calls show the
 /// cluster's secret.
@@ -65,6 +70,7 @@ impl Traffic {
 pub struct Peers {
     secret: Arc<Secret>,
     channels: Mutex<HashMap<(String, Traffic), PeerChannel>>,
+    cluster: Arc<OnceLock<ClusterId>>,
     /// Where brokers say that they are: newer than the metadata, which some do not have yet.
     told: Mutex<HashMap<BrokerId, String>>,
 }
@@ -74,6 +80,7 @@ impl Peers {
     pub(crate) fn new(secret: Arc<Secret>) -> Peers {
         Peers {
             secret,
+            cluster: Arc::default(),
             channels: Mutex::default(),
             told: Mutex::default(),
         }
@@ -98,6 +105,28 @@ impl Peers {
             None => image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?,
         };
         self.connect(address, traffic.in_cluster(image))
+    }
+
+    /// This broker's cluster; `None` until it has formed or joined one.
+    pub(crate) fn cluster(&self) -> Option<ClusterId> {
+        self.cluster.get().copied()
+    }
+
+    /// Adds the id to all later requests. A data directory never changes its cluster.
+    pub(crate) fn set_cluster(&self, cluster: ClusterId) {
+        self.cluster.get_or_init(|| cluster);
+    }
+
+    /// Asks the process at `address` for its cluster id and, if it has registered, its broker id.
+    pub(crate) async fn identify(&self, address: &str) -> Option<(ClusterId, Option<BrokerId>)> {
+        let mut client = BrokerServiceClient::new(self.at(address)?);
+        let response = timeout(
+            PEER_IDENTIFY_TIMEOUT,
+            client.get_broker(GetBrokerRequest {}),
+        );
+        let response = response.await.ok()?.ok()?.into_inner();
+        let cluster = ClusterId(response.cluster_id.parse().ok()?);
+        Some((cluster, response.broker_id.map(|id| BrokerId(id as u32))))
     }
 
     /// A broker has said where it is.
@@ -128,16 +157,16 @@ impl Peers {
             .initial_stream_window_size(HTTP2_STREAM_WINDOW_BYTES)
             .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
             .connect_lazy();
-        let show = ShowSecret(self.secret.clone());
+        let show = ShowSecret(self.secret.clone(), self.cluster.clone());
         let channel = InterceptedService::new(channel, show);
         channels.insert(key, channel.clone());
         Some(channel)
     }
 }
 
-/// Adds the cluster's secret to each call.
+/// Adds the cluster's secret and id to each call.
 #[derive(Clone)]
-pub struct ShowSecret(Arc<Secret>);
+pub struct ShowSecret(Arc<Secret>, Arc<OnceLock<ClusterId>>);
 
 impl Interceptor for ShowSecret {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
@@ -146,6 +175,10 @@ impl Interceptor for ShowSecret {
         let metadata = request.metadata_mut();
         metadata.insert("authorization", shown);
         metadata.insert("headwater-role", MetadataValue::from_static("broker"));
+        if let Some(cluster) = self.1.get() {
+            let cluster = MetadataValue::try_from(cluster.to_string()).expect("a UUID is ASCII");
+            metadata.insert(CLUSTER_HEADER, cluster);
+        }
         Ok(request)
     }
 }

@@ -135,6 +135,12 @@ impl Broker {
         ended.unwrap_or_else(|| panic!("the broker does not stop:\n{}", self.log()))
     }
 
+    /// Waits until the process exits by itself.
+    pub fn wait_for_exit(&mut self) -> ExitStatus {
+        let ended = self.process.wait(PATIENCE);
+        ended.unwrap_or_else(|| panic!("the broker keeps running:\n{}", self.log()))
+    }
+
     /// Resident memory, in bytes.
     pub fn resident_bytes(&self) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid()))

@@ -26,6 +26,7 @@ use uuid::Uuid;
 
 use super::direct::Direct;
 use super::forwarded::ForwardServer;
+use super::origin::Origin;
 use super::peer::Peer;
 use super::quorum::Quorum;
 use super::status::refused;
@@ -82,14 +83,18 @@ pub(crate) async fn serve(
     let ending = unserved.clone();
     let services: OnceLock<Routes> = OnceLock::new();
     let services = Arc::new(services);
-    let public = service_fn(move |request| {
+    let public = service_fn(move |request: http::Request<_>| {
         let broker = serving.borrow().clone();
+        let origin = request.extensions().get::<Origin>().zip(broker.as_ref());
+        let checked = origin.map_or(Ok(()), |(origin, broker)| {
+            origin.check(broker.identity.cluster_id, &broker.image())
+        });
         let make = |broker| services.get_or_init(|| services_of(broker, unserved.clone()));
         let services = broker.map(|broker| make(broker).clone());
         async move {
-            match services {
-                Some(mut services) => services.call(request).await,
-                None => Ok(not_serving().into_http()),
+            match checked.and_then(|()| services.ok_or_else(not_serving)) {
+                Ok(mut services) => services.call(request).await,
+                Err(status) => Ok(status.into_http()),
             }
         }
     });
@@ -103,6 +108,7 @@ pub(crate) async fn serve(
         metadata,
         peers,
         unserved: ending,
+        warned_at: Default::default(),
     };
     let quorum =
         QuorumServiceServer::new(quorum).max_decoding_message_size(QUORUM_REQUEST_BYTES_MAX);
@@ -110,7 +116,9 @@ pub(crate) async fn serve(
     let routes = routes.into_axum_router().fallback_service(public);
     let authenticate = InterceptorLayer::new(move |mut request: Request<()>| {
         let principal = authenticate(&secret, request.metadata())?;
+        let origin = Origin::parse(request.metadata())?;
         request.extensions_mut().insert(principal);
+        request.extensions_mut().insert(origin);
         Ok(request)
     });
     let served = Server::builder()

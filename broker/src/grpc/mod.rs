@@ -16,6 +16,7 @@ mod limit;
 mod members;
 mod offsets;
 mod operate;
+mod origin;
 mod peer;
 mod producer;
 mod quorum;

@@ -1,16 +1,20 @@
 //! `QuorumService`: what brokers ask each other about the metadata.
 
 use std::sync::Arc;
+use std::time::Instant;
 
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Command, EncodedCommand, WireError};
 use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::quorum_service_server::QuorumService;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::origin::Origin;
 use super::status::{refused, status};
+use crate::limits::FOREIGN_WARNING_INTERVAL;
 use crate::metadata::MetadataHandle;
 use crate::peers::Peers;
 
@@ -20,12 +24,53 @@ pub(super) struct Quorum {
     pub(super) peers: Arc<Peers>,
     /// Turns true when the broker stops.
     pub(super) unserved: watch::Receiver<bool>,
+    /// Time of the last warning about a broker of another cluster.
+    pub(super) warned_at: Mutex<Option<Instant>>,
 }
 
 impl Quorum {
-    fn metadata(&self) -> Result<MetadataHandle, Status> {
-        let metadata = self.metadata.borrow().clone();
+    fn metadata(&self) -> Result<(MetadataHandle, ClusterId), Status> {
+        let metadata = self.metadata.borrow().clone().zip(self.peers.cluster());
         metadata.ok_or_else(|| refused(Reason::NotServing, "this broker has no metadata yet"))
+    }
+
+    /// Accepts a stream by its first message, if it is for this broker and from its cluster.
+    async fn accept(
+        &self,
+        origin: Origin,
+        first: &v1::DeliverRequest,
+    ) -> Result<MetadataHandle, Status> {
+        let (metadata, own_cluster) = self.metadata()?;
+        let (own, address) = (metadata.own(), &first.address);
+        if ![0, own.0 as i32].contains(&first.recipient_id) {
+            let message = format!("recipient_id: this is broker {own}");
+            return Err(refused(Reason::BrokerNotFound, message));
+        }
+        let cluster = match origin {
+            Origin::Broker(cluster) => cluster,
+            // The feature level cannot decide this: a broker that is starting has an old image, or none.
+            Origin::UnidentifiedBroker | Origin::Operator => {
+                let identity = self.peers.identify(address).await;
+                let message = format!("address: {address} does not report a cluster id");
+                let (cluster, _) =
+                    identity.ok_or_else(|| refused(Reason::WrongCluster, message))?;
+                cluster
+            }
+        };
+        if let Err(status) = Origin::Broker(cluster).check(own_cluster, &metadata.image()) {
+            self.warn_of(cluster, address);
+            metadata.claimed_by(cluster);
+            return Err(status);
+        }
+        Ok(metadata)
+    }
+
+    fn warn_of(&self, cluster: ClusterId, address: &str) {
+        let mut warned_at = self.warned_at.lock();
+        if warned_at.is_none_or(|at| at.elapsed() >= FOREIGN_WARNING_INTERVAL) {
+            *warned_at = Some(Instant::now());
+            tracing::warn!(%cluster, address, "rejected a broker of another cluster");
+        }
     }
 }
 
@@ -35,7 +80,11 @@ impl QuorumService for Quorum {
         &self,
         request: Request<v1::JoinRequest>,
     ) -> Result<Response<v1::JoinResponse>, Status> {
-        let metadata = self.metadata()?;
+        let (metadata, cluster) = self.metadata()?;
+        // A new broker has no cluster id yet. The registration of a version that sends none is refused as too old.
+        if let origin @ Origin::Broker(_) = Origin::of(&request) {
+            origin.check(cluster, &metadata.image())?;
+        }
         let command = EncodedCommand::read(request.into_inner().command);
         let command = command.and_then(|command| command.decode());
         let Command::RegisterBroker(register) = command.map_err(unreadable)? else {
@@ -46,10 +95,8 @@ impl QuorumService for Quorum {
         };
         let registered = metadata.propose(register).await;
         let broker = registered.map_err(|error| status(&error))?.broker;
-        let cluster = metadata.image().cluster();
-        let cluster = cluster.ok_or_else(|| refused(Reason::ClusterNotFormed, "there is none"))?;
         Ok(Response::new(v1::JoinResponse {
-            cluster_id: cluster.id.to_string(),
+            cluster_id: cluster.to_string(),
             broker_id: broker.0 as i32,
         }))
     }
@@ -58,8 +105,15 @@ impl QuorumService for Quorum {
         &self,
         request: Request<v1::ProposeRequest>,
     ) -> Result<Response<v1::ProposeResponse>, Status> {
+        let (metadata, cluster) = self.metadata()?;
+        let origin = Origin::of(&request);
+        if origin == Origin::UnidentifiedBroker && metadata.quorum().informed_ms.is_none() {
+            // The image may still show an old feature level. The sender retries.
+            return Ok(Response::new(v1::ProposeResponse { position: None }));
+        }
+        origin.check(cluster, &metadata.image())?;
         let command = EncodedCommand::read(request.into_inner().command);
-        let placed = self.metadata()?.place(command.map_err(unreadable)?).await;
+        let placed = metadata.place(command.map_err(unreadable)?).await;
         let position = placed.map(|at| v1::LogPosition {
             term: at.term as i64,
             index: at.index as i64,
@@ -71,6 +125,8 @@ impl QuorumService for Quorum {
         &self,
         request: Request<Streaming<v1::DeliverRequest>>,
     ) -> Result<Response<v1::DeliverResponse>, Status> {
+        let origin = Origin::of(&request);
+        let mut accepted = None;
         let mut messages = request.into_inner();
         let mut unserved = self.unserved.clone();
         loop {
@@ -80,13 +136,13 @@ impl QuorumService for Quorum {
             };
             let Some(message) = message else { break };
             let from = BrokerId(message.broker_id as u32);
+            let metadata = match &accepted {
+                Some(metadata) => metadata,
+                None => accepted.insert(self.accept(origin, &message).await?),
+            };
             self.peers.learn(from, &message.address);
-            if let Ok(metadata) = self.metadata()
-                && [0, metadata.own().0 as i32].contains(&message.recipient_id)
-            {
-                let delivered = metadata.deliver(from, message.message);
-                delivered.map_err(unreadable)?;
-            }
+            let delivered = metadata.deliver(from, message.message);
+            delivered.map_err(unreadable)?;
         }
         Ok(Response::new(v1::DeliverResponse {}))
     }

@@ -4,6 +4,7 @@ use std::sync::mpsc::Sender;
 use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
+use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{
     Command, Image, LocalBackend, MetadataError, REPLICAS_LEVEL, RegisterBroker,
 };
@@ -71,6 +72,7 @@ impl Driver {
                 match proposal {
                     Proposal::Command { command, reply } => group.push((*command, reply)),
                     Proposal::FromOthers(from_others) => self.take(from_others),
+                    Proposal::Claimed { by, broker } => self.stop_if_alone(by, broker),
                     Proposal::Stop { done } => stop = Some(done),
                 }
             }
@@ -92,6 +94,17 @@ impl Driver {
                  replace the broker with an empty data directory",
             ),
             (Backend::Alone(_), ..) => {}
+        }
+    }
+
+    /// A broker that lost its disk and restarted with `--form` would serve an empty cluster to the old one's clients.
+    fn stop_if_alone(&self, cluster: ClusterId, broker: BrokerId) {
+        if let (Backend::Alone(_), Some(storage)) = (&self.backend, self.storage.get()) {
+            storage.give_up(&format!(
+                "brokers of cluster {cluster} know this address as their broker {broker}, but the data directory \
+                 belongs to another cluster; if this broker lost its disk, run `headwater broker replace {broker}` and \
+                 start it with an empty data directory and join instead of --form; otherwise stop those brokers"
+            ));
         }
     }
 

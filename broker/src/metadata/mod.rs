@@ -15,7 +15,7 @@ use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
-use headwater_core::ids::{BrokerId, ProducerId};
+use headwater_core::ids::{BrokerId, ClusterId, ProducerId};
 use headwater_core::limits::PRODUCER_ID_BLOCK;
 use headwater_core::metadata::{
     AllocateProducerIds, Answered, Applied, Command, EncodedCommand, Image, InitNamedProducer,
@@ -72,6 +72,7 @@ type Reply = oneshot::Sender<Decision>;
 enum Proposal {
     Command { command: Box<Command>, reply: Reply },
     FromOthers(FromOthers),
+    Claimed { by: ClusterId, broker: BrokerId },
     Stop { done: oneshot::Sender<()> },
 }
 
@@ -229,6 +230,12 @@ impl MetadataHandle {
         let input = FromOthers::Input(Input::Message { from, message });
         drop(self.proposals.send(Proposal::FromOthers(input)));
         Ok(())
+    }
+
+    /// Reports that another cluster's quorum has addressed this broker by its id. A cluster of one stops then.
+    pub(crate) fn claimed_by(&self, cluster: ClusterId) {
+        let (by, broker) = (cluster, self.own);
+        drop(self.proposals.send(Proposal::Claimed { by, broker }));
     }
 
     /// Puts another broker's command into the log; `None` if this one does not lead the quorum.

@@ -8,7 +8,6 @@ use headwater_core::ids::{BrokerId, ClusterId, IncarnationId};
 use headwater_core::metadata::{EncodedCommand, Image, RegisterBroker};
 use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
-use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
 use headwater_proto::internal::v1::quorum_service_client::QuorumServiceClient;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
@@ -63,13 +62,10 @@ pub(super) async fn find_others(
     };
     while metadata.quorum().leader.is_none() {
         for address in &settings.join {
-            let Some(channel) = peers.at(address) else {
-                continue;
-            };
-            let mut broker = BrokerServiceClient::new(channel);
-            let told = broker.get_broker(v1::GetBrokerRequest {}).await;
-            if let Some(id) = told.ok().and_then(|told| told.into_inner().broker_id) {
-                peers.learn(BrokerId(id as u32), address);
+            if let Some((cluster, Some(id))) = peers.identify(address).await
+                && peers.cluster() == Some(cluster)
+            {
+                peers.learn(id, address);
             }
         }
         tokio::time::sleep(JOIN_RETRY).await;
@@ -120,6 +116,10 @@ async fn ask(
             }
             Err(status) if reason_of(&status) == Reason::BrokerRetired.name() => {
                 return Err(Retired(status.message().to_owned()).into());
+            }
+            Err(status) if reason_of(&status) == Reason::WrongCluster.name() => {
+                let reason = status.message();
+                tracing::warn!(address, reason, "the address belongs to another cluster");
             }
             Err(status) => bail!("the broker at {address} refuses: {}", status.message()),
         }

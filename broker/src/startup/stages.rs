@@ -55,6 +55,14 @@ struct Base {
     store_metrics: StoreMetrics,
 }
 
+impl Base {
+    fn set_cluster(&self, cluster: Option<ClusterId>) {
+        if let (Some(peers), Some(cluster)) = (&self.peers, cluster) {
+            peers.set_cluster(cluster);
+        }
+    }
+}
+
 /// All addresses are listened on. Metrics and health are served.
 pub(super) struct Listening {
     base: Base,
@@ -137,6 +145,7 @@ impl Listening {
             cluster: directory.identity.cluster(),
             broker: directory.identity.broker(),
         });
+        base.set_cluster(directory.identity.cluster());
         let (admissions, to_admit) = mpsc::channel(1);
         let member = Member {
             storage: directory.identity.storage(),
@@ -214,6 +223,7 @@ impl Identified {
             .change(move |identity| identity.form(cluster))
             .await?;
         standing.send_modify(|standing| standing.cluster = Some(cluster));
+        base.set_cluster(Some(cluster));
         base.process.waits("opening the log");
         Ok(Formed {
             base,

@@ -7,8 +7,10 @@
 mod checker;
 mod fault;
 mod fixture;
+mod foreign;
 mod load;
 mod lost_disk;
+mod quorum;
 mod recovery;
 mod replicas;
 mod stage;

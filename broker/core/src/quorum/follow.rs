@@ -4,7 +4,7 @@ use super::contact::Contact;
 use super::message::{Body, Snapshot};
 use super::{Context, Position, Quorum, Role};
 use crate::ids::BrokerId;
-use crate::metadata::{MetadataError, unreadable};
+use crate::metadata::{Image, MetadataError, unreadable};
 use crate::quorum::entry::Entry;
 
 impl Quorum {
@@ -69,19 +69,25 @@ impl Quorum {
         Ok(())
     }
 
+    pub(super) fn is_foreign(&self, image: &Image) -> bool {
+        let id = |image: &Image| image.cluster().map(|cluster| cluster.id);
+        id(&self.image).is_some_and(|own| Some(own) != id(image))
+    }
+
     /// Takes the leader's image.
     pub(super) fn install(
         &mut self,
         context: &Context,
         from: BrokerId,
         snapshot: &Snapshot,
+        image: Image,
     ) -> Result<(), MetadataError> {
         let Snapshot { last, .. } = snapshot;
         if self.log.position(last.index) == Some(*last) {
             // This log leads to that very image. What lies behind it may count for a majority and stays.
             self.committed = self.committed.max(last.index);
         } else if last.index > self.committed {
-            let image = self.log.install(snapshot)?;
+            self.log.install(snapshot)?;
             self.image = image.into();
             self.applied = last.index;
             self.committed = last.index;

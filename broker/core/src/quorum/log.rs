@@ -258,15 +258,14 @@ impl Log {
     }
 
     /// Puts the leader's image in the place of everything that is here.
-    pub(super) fn install(&mut self, snapshot: &Snapshot) -> Result<Image, MetadataError> {
-        let image = decode_image(&snapshot.image).map_err(unread)?;
+    pub(super) fn install(&mut self, snapshot: &Snapshot) -> Result<(), MetadataError> {
         replace(&mut self.file, snapshot)?;
         self.start = snapshot.last;
         self.start_checksum = snapshot.checksum;
         self.entries.clear();
         (self.saved, self.in_file) = (0, 0);
         self.voters = vec![(snapshot.last.index, snapshot.voters.clone())];
-        Ok(image)
+        Ok(())
     }
 }
 

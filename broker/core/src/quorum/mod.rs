@@ -42,8 +42,8 @@ use headwater_log::Disk;
 
 use self::ballot::Ballot;
 use self::contact::Contact;
-use self::entry::Payload;
 pub use self::entry::Position;
+use self::entry::{Payload, unread};
 use self::lead::Leading;
 use self::log::Log;
 use self::message::Body;
@@ -53,7 +53,9 @@ use self::stand::Candidate;
 pub use self::survivor::Survivor;
 pub use self::voters::Voters;
 use crate::ids::BrokerId;
-use crate::metadata::{Applied, EncodedCommand, Image, LocalBackend, MetadataError, Refused};
+use crate::metadata::{
+    Applied, EncodedCommand, Image, LocalBackend, MetadataError, Refused, decode_image,
+};
 use crate::replica::Ticket;
 
 /// What a broker of the quorum is told.
@@ -317,8 +319,11 @@ impl Quorum {
                 }
             }
             Body::Install(snapshot) => {
-                if self.is_led_by(context, from, term) {
-                    self.install(context, from, &snapshot)?;
+                let image = decode_image(&snapshot.image).map_err(unread)?;
+                if self.is_foreign(&image) {
+                    tracing::error!(%from, "refused the image of another cluster");
+                } else if self.is_led_by(context, from, term) {
+                    self.install(context, from, &snapshot, image)?;
                 }
             }
             Body::Appended { has, is_refused } => {

@@ -8,7 +8,9 @@ mod cluster;
 
 use std::collections::BTreeSet;
 
-use self::cluster::{Cluster, Faults};
+use headwater_log::sim::SimDisk;
+
+use self::cluster::{Cluster, Faults, founded};
 use super::*;
 use crate::limits::QUORUM_PATIENCE_MS_MAX;
 
@@ -170,4 +172,27 @@ fn a_split_vote_does_not_cost_a_second_wait() {
         cluster.run(QUORUM_PATIENCE_MS_MAX + 700, Faults::NONE);
         assert_eq!(cluster.leaders(), 2, "seed {seed}");
     }
+}
+
+#[test]
+fn the_image_of_another_cluster_is_not_installed() {
+    let mut own = founded(&SimDisk::new(1), 1);
+    let other = founded(&SimDisk::new(2), 2);
+    let mut snapshot = other.log.snapshot(other.applied, other.image());
+    snapshot.last = Position { term: 9, index: 99 };
+    let message = Message {
+        term: 9,
+        sent_ms: 1,
+        echo_ms: 0,
+        body: Body::Install(snapshot),
+    };
+    let (from, cluster) = (BrokerId(2), own.image().cluster());
+    let context = Context {
+        now_ms: 1,
+        random: 0,
+    };
+    own.turn(&context, [Input::Message { from, message }])
+        .unwrap();
+    assert_eq!(own.image().cluster(), cluster);
+    assert_eq!(own.status(&context).term, 1);
 }

@@ -97,11 +97,11 @@ fn register(broker: u32) -> Command {
 }
 
 /// A broker that was alone, with metadata.
-fn founded(disk: &SimDisk) -> Quorum {
+pub(super) fn founded(disk: &SimDisk, cluster: u128) -> Quorum {
     let shared = || Arc::new(disk.clone());
     let mut alone = LocalBackend::open(shared()).unwrap();
     let form = FormCluster {
-        cluster: ClusterId(Uuid::from_u128(1)),
+        cluster: ClusterId(Uuid::from_u128(cluster)),
         first_storage: storage(1),
     };
     alone.propose(Command::FormCluster(form)).unwrap();
@@ -115,7 +115,7 @@ impl Cluster {
         let node = |broker: u32| {
             let disk = SimDisk::new(seed * 10 + u64::from(broker));
             let quorum = match broker {
-                1 => founded(&disk),
+                1 => founded(&disk, 1),
                 _ => Quorum::join(Arc::new(disk.clone()), BrokerId(broker)).unwrap(),
             };
             let applied = quorum.applied;

@@ -1,0 +1,86 @@
+//! Rejects requests from brokers of another cluster. Two clusters may share a secret and, over time, an address.
+
+use headwater_core::ids::ClusterId;
+use headwater_core::metadata::{Image, SAFETY_LEVEL};
+use headwater_core::reason::Reason;
+use tonic::metadata::MetadataMap;
+use tonic::{Request, Status};
+use uuid::Uuid;
+
+use super::status::refused;
+use crate::peers::CLUSTER_HEADER;
+
+/// The sender of a request on the internal listener, according to its headers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    Operator,
+    Broker(ClusterId),
+    /// A broker that has not joined a cluster yet, or whose version sends no cluster id.
+    UnidentifiedBroker,
+}
+
+impl Origin {
+    pub(super) fn parse(headers: &MetadataMap) -> Result<Origin, Status> {
+        let role = headers.get("headwater-role");
+        if role.is_some_and(|role| role == "operator") {
+            return Ok(Origin::Operator);
+        }
+        let Some(cluster) = headers.get(CLUSTER_HEADER) else {
+            return Ok(Origin::UnidentifiedBroker);
+        };
+        match Uuid::try_parse_ascii(cluster.as_bytes()) {
+            Ok(cluster) => Ok(Origin::Broker(ClusterId(cluster))),
+            Err(_) => {
+                let message = format!("{CLUSTER_HEADER}: give the cluster's UUID");
+                Err(refused(Reason::InvalidField, message))
+            }
+        }
+    }
+
+    /// The origin that the listener attached to an authenticated request.
+    pub(super) fn of<T>(request: &Request<T>) -> Origin {
+        let origin = request.extensions().get().copied();
+        origin.unwrap_or(Origin::UnidentifiedBroker)
+    }
+
+    /// Accepts a missing id only while the cluster may still have brokers that send none.
+    pub(super) fn check(self, own: ClusterId, image: &Image) -> Result<(), Status> {
+        let message = match self {
+            Origin::Broker(other) if other != own => {
+                format!("{CLUSTER_HEADER}: this broker belongs to cluster {own}, not {other}")
+            }
+            Origin::UnidentifiedBroker if image.feature_level() >= SAFETY_LEVEL => format!(
+                "{CLUSTER_HEADER}: required from feature level {SAFETY_LEVEL} on; this broker belongs to cluster {own}"
+            ),
+            _ => return Ok(()),
+        };
+        Err(refused(Reason::WrongCluster, message))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_core::ids::StorageId;
+    use headwater_core::metadata::{Command, FormCluster};
+
+    use super::*;
+
+    #[test]
+    fn a_missing_cluster_id_is_accepted_only_below_the_safety_level() {
+        let [own, other] = [1, 2].map(|id| ClusterId(Uuid::from_u128(id)));
+        let mut image = Image::default();
+        assert!(Origin::UnidentifiedBroker.check(own, &image).is_ok());
+        assert!(Origin::Broker(other).check(own, &image).is_err());
+        let form = Command::FormCluster(FormCluster {
+            cluster: own,
+            first_storage: StorageId(Uuid::nil()),
+        });
+        image.apply(&form).unwrap();
+        let level = SAFETY_LEVEL;
+        image.apply(&Command::RaiseFeatureLevel { level }).unwrap();
+        assert!(Origin::UnidentifiedBroker.check(own, &image).is_err());
+        assert!(Origin::Broker(other).check(own, &image).is_err());
+        assert!(Origin::Broker(own).check(own, &image).is_ok());
+        assert!(Origin::Operator.check(own, &image).is_ok());
+    }
+}

@@ -1,0 +1,63 @@
+//! A cluster is rebuilt with the same secret at the address of the old broker 1, while old brokers still run.
+
+use headwater_client::types::TopicConfig;
+use headwater_e2e::{Broker, BrokerOptions, everything, free_port};
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::quorum::{await_voters, eventually, set};
+use crate::stage::Cluster;
+
+fn signal_all(cluster: &Cluster, signal: Signal) {
+    for broker in cluster.brokers.values() {
+        let pid = Pid::from_raw(broker.pid() as i32).unwrap();
+        kill_process(pid, signal).unwrap();
+    }
+}
+
+/// A cluster whose brokers 2 and 3 are frozen and whose broker 1 is gone, with the options of that broker.
+async fn cluster_without_broker_1() -> (Cluster, BrokerOptions) {
+    let mut old = Cluster::start(3).await;
+    await_voters(&old.brokers[&2], &[1, 2, 3]).await;
+    let first = old.brokers.remove(&1).unwrap();
+    signal_all(&old, Signal::STOP);
+    (old, first.options().clone())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn brokers_of_another_cluster_are_rejected() {
+    if !everything("") {
+        return;
+    }
+    let (old, options) = cluster_without_broker_1().await;
+    let first = Broker::start_with(options);
+    let mut options = old.brokers[&2].options().clone();
+    let address = format!("127.0.0.1:{}", free_port());
+    set(&mut options, "listen.internal", &address);
+    let _second = Broker::start_with(options);
+    let admin = first.client().await.admin();
+    let created = admin.create_topic("new", 1, TopicConfig::default(), false);
+    created.await.unwrap();
+    let term = admin.quorum().await.unwrap().term;
+
+    signal_all(&old, Signal::CONT);
+    old.quorum_leader().await;
+    eventually("the old brokers are rejected", async || {
+        let quorum = admin.quorum().await.unwrap();
+        assert_eq!((quorum.leader, quorum.term), (1, term));
+        first.log().contains("a broker of another cluster")
+    })
+    .await;
+    admin.get_topic("new").await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_wiped_broker_that_forms_a_new_cluster_stops() {
+    if !everything("") {
+        return;
+    }
+    let (old, options) = cluster_without_broker_1().await;
+    let mut wiped = Broker::start_with(options);
+    signal_all(&old, Signal::CONT);
+    assert_eq!(wiped.wait_for_exit().code(), Some(1));
+    assert!(wiped.log().contains("headwater broker replace 1"));
+}
