@@ -13,6 +13,7 @@ mod produce;
 mod room;
 mod route;
 mod tier;
+mod verify;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -27,8 +28,9 @@ use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
 pub use produce::{ProduceRequest, Produced, RecordsRequest};
 pub use route::{Elsewhere, Route};
-pub use tier::{PartitionTier, VerifyEvent};
+pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
+pub use verify::{Verified, VerifyEvent};
 
 use crate::auth::{Action, Authorizer, Principal, Resource};
 use crate::clock::Clock;

@@ -130,6 +130,11 @@ impl Findings {
         self.0.lock().retain(|finding| !is_meant(finding));
     }
 
+    /// Forgets the findings whose cause is gone.
+    pub fn resolve(&self, is_resolved: impl Fn(&Finding) -> bool) {
+        self.0.lock().retain(|finding| !is_resolved(finding));
+    }
+
     /// All of them.
     pub fn list(&self) -> Vec<Finding> {
         self.0.lock().clone()

@@ -222,8 +222,12 @@ pub const TIER_VIEWS_AT_ONCE: usize = 128;
 /// that takes over many partitions.
 pub const TIER_UPLOADS_WAITING_MAX: usize = 256;
 
-/// How long `tier status` waits for manifests that are not in memory.
-pub const TIER_STATUS_TIMEOUT: Duration = Duration::from_secs(5);
+/// The longest that a cluster-wide report waits for another broker, or for a manifest that is not in memory.
+pub const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The same for a fenced broker. It is probably down, and should not delay every report.
+pub const REPORT_FENCED_TIMEOUT: Duration = Duration::from_millis(500);
+/// One broker's part of a report. The tier status of a partition takes less than 1 KiB.
+pub const REPORT_BYTES_MAX: usize = 32 << 20;
 
 /// Manifests, looks at retention and sweeps at once, over all partitions.
 pub const TIER_SMALL_REQUESTS_MAX: usize = 16;

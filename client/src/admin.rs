@@ -3,6 +3,7 @@
 mod groups;
 mod operations;
 mod partitions;
+mod reporter;
 
 use futures::future::select_all;
 use futures::{Stream, StreamExt};
@@ -235,7 +236,14 @@ impl Admin {
         }))
     }
 
-    /// What is wrong, why, and what to do.
+    /// The findings of the broker behind this connection, without those of other brokers.
+    pub async fn broker_health(&self) -> Result<GetHealthResponse, Error> {
+        let direct = self.any().direct();
+        let request = direct.unary(v1::GetHealthRequest {});
+        self.answer(direct.cluster_service().get_health(request).await)
+    }
+
+    /// The findings of all brokers, and the brokers that did not answer.
     pub async fn health(&self) -> Result<GetHealthResponse, Error> {
         let request = self.any().unary(v1::GetHealthRequest {});
         self.answer(self.any().cluster_service().get_health(request).await)

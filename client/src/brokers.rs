@@ -96,6 +96,10 @@ impl Brokers {
         }
     }
 
+    pub(crate) fn config(&self) -> &ClientConfig {
+        &self.inner.config
+    }
+
     /// The connection to whichever broker answers.
     pub(crate) fn any(&self) -> &Transport {
         &self.inner.any

@@ -85,6 +85,13 @@ impl Transport {
         transport
     }
 
+    /// The same connection for calls that the broker answers without asking others.
+    pub(crate) fn direct(&self) -> Transport {
+        let mut transport = self.clone();
+        transport.identify.is_direct = true;
+        transport
+    }
+
     /// Whether the broker behind it hands on what another one leads.
     pub(crate) fn hands_on(&self) -> bool {
         !self.identify.is_direct

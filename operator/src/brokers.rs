@@ -424,7 +424,10 @@ impl Brokers for Tonic {
         async move {
             let client = TierServiceClient::new(channel?);
             let mut client = client.max_decoding_message_size(ANSWER_BYTES_MAX);
-            let all = v1::GetTierStatusRequest { topics: Vec::new() };
+            let mut all = Request::new(v1::GetTierStatusRequest { topics: Vec::new() });
+            // Only this broker's own status, so that no other broker can delay the response.
+            let direct = tonic::metadata::MetadataValue::from_static("1");
+            all.metadata_mut().insert("headwater-direct", direct);
             let status = in_time(&address, client.get_tier_status(all)).await?;
             Ok(tier_in_use(status.into_inner()))
         }
@@ -474,6 +477,7 @@ mod tests {
             tier_in_use(v1::GetTierStatusResponse {
                 tier: Some(tier),
                 partitions: vec![v1::PartitionTierStatus::default(), partition],
+                unanswered: Vec::new(),
             })
         };
         let in_use = Some("s3://logs".to_owned());

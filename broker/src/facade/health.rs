@@ -59,7 +59,7 @@ impl Broker {
             (Some(tier), Some(facts)) => findings.extend(self.tier_findings(tier, &facts)),
             _ => findings.extend(self.tier_missing()),
         }
-        findings.extend(cluster::findings(&self.image(), &self.metadata.quorum()));
+        findings.extend(self.cluster_findings());
         findings.extend(self.other_defaults());
         findings.extend(self.not_compacted());
         findings.extend(self.groups.findings());
@@ -74,6 +74,13 @@ impl Broker {
         }
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         findings
+    }
+
+    /// False if the metadata here may be stale. The session also expires when a hung disk freezes the quorum's status.
+    pub fn in_quorum(&self) -> bool {
+        let is_alone = self.image().brokers().count() < 2;
+        let has_session = !self.session.is_over(self.clock.now().monotonic_ms);
+        is_alone || (has_session && self.metadata.quorum().leader.is_some())
     }
 
     /// What to say of this broker if the cluster goes on without it for good.

@@ -1,21 +1,18 @@
-//! What is in the tier: shown, and checked.
+//! The tier status of the partitions that this broker leads.
 
-use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::join_all;
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::replica::TierView;
 use headwater_record::Offset;
-use headwater_tier::{Depth, Entry, Head, Problem};
-use tokio::sync::mpsc;
+use headwater_tier::Head;
 use tokio::time::{Instant, timeout_at};
 
 use super::Broker;
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
-use crate::findings::Finding;
-use crate::limits::TIER_STATUS_TIMEOUT;
 use crate::partition::read::PartitionRef;
 use crate::tier::{BrokerTier, TierFacts, head};
 
@@ -43,26 +40,6 @@ pub struct PartitionTier {
     pub error: Option<String>,
 }
 
-/// Something that `verify` says on its way.
-pub enum VerifyEvent {
-    /// Objects and bytes that are to be looked at in all. Comes once, when it is known; not at all from a check that is
-    /// through before.
-    Total(u64, u64),
-    /// Objects and bytes that were looked at.
-    Progress(u64, u64),
-    /// An object that is not as it must be.
-    Problem {
-        /// `namespace/name`.
-        topic: String,
-        /// Its number.
-        partition: u32,
-        /// What is wrong.
-        problem: Problem,
-        /// Whether the disk still has these records.
-        held_locally: bool,
-    },
-}
-
 impl Broker {
     /// The tier, or why there is none.
     pub fn tier(&self) -> Result<&Arc<BrokerTier>, BrokerError> {
@@ -84,6 +61,7 @@ impl Broker {
         &self,
         principal: &Principal,
         topics: &[String],
+        timeout: Duration,
     ) -> Result<Vec<PartitionTier>, BrokerError> {
         let image = self.image();
         let facts = self.tier_facts().unwrap_or_default();
@@ -97,12 +75,13 @@ impl Broker {
                 asked.push((reference, tiering, partition.tier.map(head)));
             }
         }
-        let deadline = Instant::now() + TIER_STATUS_TIMEOUT;
+        let deadline = Instant::now() + timeout;
         let status = asked.into_iter().map(|(partition, tiering, head)| {
             let blocked = facts.blocked.get(&partition.handle.key).cloned();
             let uploading = facts.uploading.get(&partition.handle.key).copied();
             async move {
-                let view = partition.handle.tier_view().await?;
+                let view = timeout_at(deadline, partition.handle.tier_view());
+                let view = view.await.ok()??;
                 let shown = partition.handle.published()?;
                 let (tiered, unreadable) = self.tiered(&partition, head, deadline).await;
                 Some(PartitionTier {
@@ -134,13 +113,8 @@ impl Broker {
         let manifest = tier.tier.manifest(partition.handle.key, head.number);
         match timeout_at(deadline, manifest).await {
             Err(_) => {
-                let seconds = TIER_STATUS_TIMEOUT.as_secs();
-                (
-                    None,
-                    Some(format!(
-                        "the store did not return the manifest within {seconds} s"
-                    )),
-                )
+                let late = "the store did not return the manifest in time";
+                (None, Some(late.to_owned()))
             }
             Ok(Ok(manifest)) => {
                 let pages = manifest.pages.iter();
@@ -158,7 +132,8 @@ impl Broker {
         }
     }
 
-    fn tier_topics<'a>(
+    /// The named topics, or all that the principal may see.
+    pub fn tier_topics<'a>(
         &self,
         image: &'a Image,
         principal: &Principal,
@@ -173,139 +148,4 @@ impl Broker {
         let topic = |name: &String| self.topic(image, principal, Action::Describe, name);
         topics.iter().map(topic).collect()
     }
-
-    /// Checks what the heads of these topics (none: of all) name, and tells on the way, until nobody listens any more.
-    /// Returns how many partitions have anything in the tier.
-    pub async fn verify_tier(
-        &self,
-        principal: &Principal,
-        topics: &[String],
-        depth: Depth,
-        events: mpsc::Sender<VerifyEvent>,
-    ) -> Result<u64, BrokerError> {
-        let tier = self.tier()?;
-        let image = self.image();
-        let topics = self.tier_topics(&image, principal, topics)?;
-        let tiered = self.tiered_partitions(&topics);
-        // How much there is to do is found out beside, for the first thing that is wrong is to be told soon.
-        let counting = async {
-            let (objects, bytes) = count(tier, &tiered).await;
-            drop(events.send(VerifyEvent::Total(objects, bytes)).await);
-            std::future::pending().await
-        };
-        tokio::select! {
-            partitions = self.verify_partitions(tier, &tiered, depth, &events) => Ok(partitions),
-            never = counting => never,
-        }
-    }
-
-    /// Those that have anything in the tier.
-    fn tiered_partitions(&self, topics: &[&Topic]) -> Vec<(PartitionRef, Head)> {
-        let mut tiered = Vec::new();
-        for topic in topics {
-            for (index, partition) in topic.partitions.iter().enumerate() {
-                let reference = self.partition_of(topic, index as i32).ok();
-                tiered.extend(reference.zip(partition.tier.map(head)));
-            }
-        }
-        tiered
-    }
-
-    /// Ends when nobody listens; returns how many partitions it has come to.
-    async fn verify_partitions(
-        &self,
-        tier: &BrokerTier,
-        tiered: &[(PartitionRef, Head)],
-        depth: Depth,
-        events: &mpsc::Sender<VerifyEvent>,
-    ) -> u64 {
-        let (mut partitions, mut objects, mut bytes) = (0, 0, 0);
-        for (reference, head) in tiered {
-            partitions += 1;
-            let problem = |problem: Problem| VerifyEvent::Problem {
-                topic: reference.topic.to_string(),
-                partition: reference.partition,
-                held_locally: is_held(reference, &problem.range),
-                problem,
-            };
-            let key = reference.handle.key;
-            let entries = match tier.tier.entries_to_verify(key, *head).await {
-                Ok(entries) => entries,
-                Err(found) => {
-                    self.note_problem(reference, &found);
-                    if events.send(problem(found)).await.is_err() {
-                        return partitions;
-                    }
-                    continue;
-                }
-            };
-            for entry in &entries {
-                if let Some(found) = self.verify_entry(tier, reference, entry, depth).await
-                    && events.send(problem(found)).await.is_err()
-                {
-                    return partitions;
-                }
-                objects += 1;
-                bytes += entry.object_bytes();
-                let progress = VerifyEvent::Progress(objects, bytes);
-                if events.send(progress).await.is_err() {
-                    return partitions;
-                }
-            }
-        }
-        partitions
-    }
-
-    async fn verify_entry(
-        &self,
-        tier: &BrokerTier,
-        partition: &PartitionRef,
-        entry: &Entry,
-        depth: Depth,
-    ) -> Option<Problem> {
-        let found = tier
-            .tier
-            .verify_entry(partition.handle.key, entry, depth)
-            .await?;
-        // One that left the manifest meanwhile may be gone.
-        let head = self.head_of(partition);
-        if head.is_none_or(|head| entry.end <= head.start) {
-            return None;
-        }
-        self.note_problem(partition, &found);
-        Some(found)
-    }
-
-    fn note_problem(&self, partition: &PartitionRef, problem: &Problem) {
-        if problem.kind == headwater_tier::ProblemKind::Unreadable {
-            return;
-        }
-        self.metrics.tier_problems.inc();
-        let (topic, number) = (&partition.topic, partition.partition);
-        let Problem { range, object, .. } = problem;
-        self.findings
-            .add(Finding::lost_object(topic, number, range, object));
-    }
-}
-
-/// Objects and bytes that these heads name. Of a partition whose list cannot be read there are none: the check says so.
-async fn count(tier: &BrokerTier, tiered: &[(PartitionRef, Head)]) -> (u64, u64) {
-    let (mut objects, mut bytes) = (0, 0);
-    for (partition, head) in tiered {
-        let manifest = tier.tier.manifest(partition.handle.key, head.number);
-        let Ok(manifest) = manifest.await else {
-            continue;
-        };
-        let entries = tier.tier.entries(&manifest).await;
-        for entry in entries.into_iter().flatten() {
-            objects += 1;
-            bytes += entry.object_bytes();
-        }
-    }
-    (objects, bytes)
-}
-
-fn is_held(partition: &PartitionRef, range: &Range<Offset>) -> bool {
-    let published = partition.handle.published();
-    published.is_some_and(|published| published.view.local_start() <= range.start)
 }

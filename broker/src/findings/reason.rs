@@ -48,17 +48,23 @@ findings! {
         "The log of a partition could not be opened.",
         "repair or restore the named file, then restart the broker";
     QuorumLost "QUORUM_LOST" Critical,
-        "The metadata quorum has no leader. Writes and metadata changes stop.",
-        "restart the brokers that are down: the quorum needs a majority of its voters; if their disks are lost, run `headwater quorum recover`";
+        "The broker is not in contact with a leader of the metadata quorum. Its writes and metadata changes stop.",
+        "restart any brokers that are down; if they run, check the network between the internal listeners. If a majority of the disks is lost for good, see `headwater quorum recover`";
+    BrokerIsolated "BROKER_ISOLATED" Critical,
+        "A broker runs without contact to the metadata quorum, while other brokers have it. It takes no writes.",
+        "check that broker's disk, and that its internal listener and the others' can reach each other";
+    BrokerUnreachable "BROKER_UNREACHABLE" Warning,
+        "A broker that is not fenced did not answer the health request. Its findings are missing.",
+        "check that it runs, and that other brokers can reach its internal listener";
     NoLeader "NO_LEADER" Critical,
         "All brokers with a complete copy of a partition are down.",
-        "restart the in-sync brokers that `headwater topic describe` lists; if they are lost, run `headwater cluster elect-leader`";
+        "restart the brokers that hold its replicas; only if their disks are lost, run `headwater cluster elect-leader`, which can lose records";
     TooFewInSync "TOO_FEW_IN_SYNC" Critical,
         "A partition has fewer replicas in sync than its topic requires. Produce with acks=all is refused.",
-        "restart the brokers that are down; `headwater cluster brokers` lists them";
+        "bring back the brokers that are down; if none is, check the disks and the network between leader and followers";
     BrokerFenced "BROKER_FENCED" Warning,
-        "A broker has missed its heartbeats. Other brokers lead its partitions.",
-        "check that broker's log; if its disk is lost, run `headwater broker replace`";
+        "A broker has missed its heartbeats. It leads no partitions.",
+        "restart it if it is down, otherwise check its log, disk and network; only if its disk is lost, run `headwater broker replace`";
     BrokerDrained "BROKER_DRAINED" Info,
         "A broker is drained or being decommissioned.",
         "run `headwater broker undrain` to return it to service";

@@ -141,7 +141,7 @@ impl Forwarding {
             Ok(service.list_partitions(request).await?.into_inner())
         });
         let mut partitions = listed.await.unwrap_or_default().partitions;
-        partitions.retain(|partition| partition.leader == leader.0 as i32);
+        partitions.retain(|partition| partition.leader == leader.0 as i32 && !partition.unreported);
         partitions
     }
 

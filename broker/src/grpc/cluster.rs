@@ -12,11 +12,11 @@ use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_server::ClusterService;
 use tonic::{Request, Response, Status};
 
+use super::fan_out::report_timeout;
 use super::{Service, convert};
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
 use crate::facade::Broker;
-use crate::findings::{Finding, Severity};
 use crate::limits::{MESSAGE_BYTES_MAX, REQUEST_PARTITIONS_MAX};
 
 #[tonic::async_trait]
@@ -43,6 +43,7 @@ impl ClusterService for Service {
             partitions: partitions as i32,
             brokers: image.brokers().count() as i32,
             partitions_moving: moving.count() as i32,
+            in_quorum: Some(self.broker.in_quorum()),
         }))
     }
 
@@ -100,12 +101,8 @@ impl ClusterService for Service {
         &self,
         request: Request<v1::GetHealthRequest>,
     ) -> Result<Response<v1::GetHealthResponse>, Status> {
-        let findings = self.broker.health(&self.principal(&request))?;
-        let healthy = findings
-            .iter()
-            .all(|finding| finding.severity < Severity::Critical);
-        let findings = findings.into_iter().map(finding_to_wire).collect();
-        Ok(Response::new(v1::GetHealthResponse { healthy, findings }))
+        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        Ok(Response::new(self.health(&principal, timeout).await?))
     }
 
     async fn drain_broker(
@@ -209,21 +206,6 @@ impl Service {
         let principal = self.principal(request);
         self.broker
             .authorize(&principal, Action::Describe, Resource::Cluster)
-    }
-}
-
-fn finding_to_wire(finding: Finding) -> v1::Finding {
-    let severity = match finding.severity {
-        Severity::Info => v1::Severity::Info,
-        Severity::Warning => v1::Severity::Warning,
-        Severity::Critical => v1::Severity::Critical,
-    };
-    v1::Finding {
-        severity: severity.into(),
-        reason: finding.reason.name().to_owned(),
-        subject: finding.subject,
-        message: finding.message,
-        remedy: finding.remedy,
     }
 }
 

@@ -9,11 +9,13 @@ use headwater_core::metadata::FEATURE_LEVEL;
 use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::broker_service_server::{BrokerService, BrokerServiceServer};
+use headwater_proto::internal::v1::finding_service_server::FindingServiceServer;
 use headwater_proto::internal::v1::member_service_server::MemberServiceServer;
 use headwater_proto::internal::v1::peer_service_server::PeerServiceServer;
 use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
+use headwater_proto::v1::tier_service_server::TierServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -174,6 +176,8 @@ fn services_of(broker: Arc<Broker>, unserved: watch::Receiver<bool>) -> Routes {
     };
     Routes::new(TopicServiceServer::new(service.clone()))
         .add_service(reads)
+        .add_service(TierServiceServer::new(service.clone()))
+        .add_service(FindingServiceServer::new(service.clone()))
         .add_service(MemberServiceServer::new(service.clone()))
         .add_service(Uncopied(forwarded))
         .add_service(Uncopied(Arc::new(leaders)))

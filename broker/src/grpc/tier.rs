@@ -1,5 +1,6 @@
 //! `TierService`.
 
+use std::collections::HashMap;
 use std::pin::Pin;
 use std::time::Duration;
 
@@ -7,7 +8,6 @@ use futures::Stream;
 use headwater_proto::v1;
 use headwater_proto::v1::tier_service_server::TierService;
 use headwater_proto::v1::verify_tier_response::Event;
-use headwater_record::Offset;
 use headwater_tier::{Depth, ProblemKind};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -15,7 +15,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::Service;
-use crate::facade::{Broker, PartitionTier, VerifyEvent};
+use super::fan_out::report_timeout;
+use crate::auth::Principal;
+use crate::facade::{Verified, VerifyEvent};
+use crate::limits::REPORT_TIMEOUT;
 
 /// How often a check says how far it is.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
@@ -30,21 +33,10 @@ impl TierService for Service {
         request: Request<v1::GetTierStatusRequest>,
     ) -> Result<Response<v1::GetTierStatusResponse>, Status> {
         let principal = self.principal(&request);
+        let timeout = report_timeout(&request);
         let topics = request.into_inner().topics;
-        let status = self.broker.tier_status(&principal, &topics).await?;
-        let wall_ms = self.broker.wall_ms();
-        let partitions: Vec<_> = status
-            .iter()
-            .map(|status| partition(status, wall_ms))
-            .collect();
-        let tiered_bytes = partitions
-            .iter()
-            .map(|partition| partition.tiered_bytes)
-            .sum();
-        Ok(Response::new(v1::GetTierStatusResponse {
-            tier: info(&self.broker, tiered_bytes),
-            partitions,
-        }))
+        let status = self.tier_status(&principal, &topics, timeout).await?;
+        Ok(Response::new(status))
     }
 
     type VerifyTierStream =
@@ -64,22 +56,38 @@ impl TierService for Service {
         let (answers, stream) = mpsc::channel(EVENTS_WAITING_MAX);
         let (events, mut told) = mpsc::channel(EVENTS_WAITING_MAX);
         let broker = self.broker.clone();
+        let (service, caller, asked) = (self.clone(), principal.clone(), topics.clone());
         let check =
             tokio::spawn(
                 async move { broker.verify_tier(&principal, &topics, depth, events).await },
             );
         tokio::spawn(async move {
             let mut answer = Answer::new(checksums);
+            let mut local_starts = None;
             while let Some(event) = told.recv().await {
-                if let Some(event) = answer.event(event)
-                    && answers.send(Ok(response(event))).await.is_err()
+                let Some(mut event) = answer.event(event) else {
+                    continue;
+                };
+                if let Event::Problem(problem) = &mut event
+                    && !problem.held_locally
                 {
+                    if local_starts.is_none() {
+                        local_starts = Some(service.local_starts(&caller, &asked).await);
+                    }
+                    let key = (problem.topic.clone(), problem.partition);
+                    let start = local_starts.as_ref().and_then(|starts| starts.get(&key));
+                    problem.held_locally = start.is_some_and(|start| *start <= problem.base_offset);
+                }
+                if answers.send(Ok(response(event))).await.is_err() {
                     // Whoever has gone away needs no check: it ends when nobody takes what it tells.
                     return;
                 }
             }
             let last = match check.await {
-                Ok(Ok(partitions)) => Ok(response(answer.summary(partitions))),
+                Ok(Ok(verified)) => {
+                    service.resolve_everywhere(&verified.intact).await;
+                    Ok(response(answer.summary(&verified)))
+                }
                 Ok(Err(error)) => Err(Status::from(error)),
                 Err(_) => Err(Status::internal(
                     "the check has failed; the broker's log says why",
@@ -88,6 +96,24 @@ impl TierService for Service {
             drop(answers.send(last).await);
         });
         Ok(Response::new(Box::pin(ReceiverStream::new(stream))))
+    }
+}
+
+impl Service {
+    /// The oldest offset on the disks of remote leaders, by topic and partition.
+    async fn local_starts(
+        &self,
+        principal: &Principal,
+        topics: &[String],
+    ) -> HashMap<(String, i32), i64> {
+        if self.other_brokers().is_empty() {
+            return HashMap::new();
+        }
+        let status = self.tier_status(principal, topics, REPORT_TIMEOUT).await;
+        let partitions = status.unwrap_or_default().partitions.into_iter();
+        let reported = partitions.filter(|partition| !partition.unreported);
+        let start = |it: v1::PartitionTierStatus| ((it.topic, it.partition), it.local_start_offset);
+        reported.map(start).collect()
     }
 }
 
@@ -140,69 +166,15 @@ impl Answer {
         }
     }
 
-    fn summary(mut self, partitions: u64) -> Event {
-        self.summary.partitions = partitions as i64;
+    fn summary(mut self, verified: &Verified) -> Event {
+        self.summary.partitions = verified.partitions as i64;
+        self.summary.partitions_unchecked = Some(verified.unchecked as i64);
         Event::Summary(self.summary)
     }
 }
 
 fn response(event: Event) -> v1::VerifyTierResponse {
     v1::VerifyTierResponse { event: Some(event) }
-}
-
-fn info(broker: &Broker, tiered_bytes: i64) -> Option<v1::TierInfo> {
-    let tier = broker.tier().ok()?;
-    let facts = tier.state.facts();
-    let (last_error, last_error_time_ms) = facts.last_error.unzip();
-    Some(v1::TierInfo {
-        url: tier.url.clone(),
-        reachable: facts.failing_since_ms.is_none(),
-        last_error: last_error.unwrap_or_default(),
-        last_error_time_ms,
-        last_success_time_ms: facts.last_success_ms,
-        upload_backlog_bytes: facts.backlog_bytes as i64,
-        tiered_bytes,
-        garbage_objects: facts.garbage_objects as i64,
-    })
-}
-
-fn partition(status: &PartitionTier, wall_ms: i64) -> v1::PartitionTierStatus {
-    let view = &status.view;
-    let end = status
-        .head
-        .map_or(Offset::ZERO, |head| head.end)
-        .max(view.log_start);
-    let waiting = view
-        .sealed
-        .iter()
-        .filter(|segment| status.tiering && segment.end_offset > end);
-    let oldest_ms = waiting
-        .clone()
-        .next()
-        .and_then(|segment| segment.latest_append_ms);
-    let (tiered_bytes, tiered_segments) = status.tiered.unwrap_or_default();
-    v1::PartitionTierStatus {
-        topic: status.topic.clone(),
-        partition: status.partition as i32,
-        tiering: status.tiering,
-        log_start_offset: view.log_start.to_i64(),
-        local_start_offset: view.local_start.to_i64(),
-        tier_start_offset: status
-            .head
-            .map(|head| head.start.max(view.log_start).to_i64()),
-        tier_end_offset: status
-            .head
-            .map(|head| head.end.max(view.log_start).to_i64()),
-        high_watermark: status.high_watermark.to_i64(),
-        local_bytes: status.local_bytes as i64,
-        tiered_bytes: tiered_bytes as i64,
-        tiered_segments: tiered_segments as i64,
-        uploading_segments: status.uploading as i32,
-        backlog_segments: waiting.clone().count() as i32,
-        backlog_bytes: waiting.map(|segment| segment.size_bytes as i64).sum(),
-        backlog_age_ms: oldest_ms.map(|ms| wall_ms.saturating_sub(ms).max(0)),
-        last_error: status.error.clone().unwrap_or_default(),
-    }
 }
 
 fn problem(event: VerifyEvent) -> v1::TierProblem {

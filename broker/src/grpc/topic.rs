@@ -1,42 +1,57 @@
 //! `TopicService`.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-use futures::future::join_all;
 use headwater_core::metadata::{Topic, TopicConfig};
 use headwater_core::names::{NameError, TopicName};
 use headwater_proto::v1;
+use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use headwater_proto::v1::topic_service_server::TopicService;
 use headwater_record::Offset;
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use tonic::{Request, Response, Status};
 
+use super::fan_out::report_timeout;
 use super::{Service, convert, status};
 use crate::auth::Action;
 use crate::error::BrokerError;
 use crate::facade::{Broker, TopicChange, TopicPlan};
-use crate::limits::LIST_PAGE_SIZE_MAX;
+use crate::limits::{LIST_PAGE_SIZE_MAX, REPORT_BYTES_MAX};
 
 impl Service {
-    /// Has other brokers say of the partitions that they lead what they alone know.
-    async fn ask_leaders(&self, topic: &Topic, partitions: &mut [v1::Partition]) {
-        let Some(forwarding) = &self.broker.forwarding else {
-            return;
-        };
+    /// Fills in the partitions that other brokers lead. Returns the leaders that did not answer.
+    async fn ask_leaders(
+        &self,
+        topic: &Topic,
+        timeout: Duration,
+        partitions: &mut [v1::Partition],
+    ) -> Vec<v1::UnansweredBroker> {
         let own = Some(self.broker.identity.broker_id);
         let leaders = topic.partitions.iter().map(|partition| partition.leader);
         let others: BTreeSet<_> = leaders.filter(|leader| *leader != own).flatten().collect();
-        let ask = |leader| forwarding.list_partitions(leader, topic.name.as_str());
-        for theirs in join_all(others.into_iter().map(ask))
-            .await
-            .into_iter()
-            .flatten()
-        {
-            let place = usize::try_from(theirs.partition).unwrap_or(usize::MAX);
-            if let Some(known) = partitions.get_mut(place) {
-                *known = theirs;
+        let request = v1::ListPartitionsRequest {
+            topic: topic.name.to_string(),
+        };
+        let call = |channel, request| async move {
+            let client = TopicServiceClient::new(channel);
+            let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
+            client.list_partitions(request).await
+        };
+        let responses = self.fan_out(others, timeout, request, call).await;
+        for (broker, response) in responses.answered {
+            for theirs in response.partitions {
+                let index = usize::try_from(theirs.partition).unwrap_or(usize::MAX);
+                // A deposed leader may not know yet.
+                if let Some(known) = partitions.get_mut(index)
+                    && theirs.leader == broker.0 as i32
+                    && theirs.leader_epoch >= known.leader_epoch
+                {
+                    *known = theirs;
+                }
             }
         }
+        responses.unanswered
     }
 }
 
@@ -133,14 +148,19 @@ impl TopicService for Service {
         request: Request<v1::ListPartitionsRequest>,
     ) -> Result<Response<v1::ListPartitionsResponse>, Status> {
         let principal = self.principal(&request);
+        let timeout = report_timeout(&request);
         let name = request.into_inner().topic;
         let topic = self.broker.get_topic(&principal, &name)?;
         let partition = |index: usize| partition_to_wire(&self.broker, &topic, index);
         let mut partitions: Vec<_> = (0..topic.partitions.len()).map(partition).collect();
-        if !principal.is_direct() {
-            self.ask_leaders(&topic, &mut partitions).await;
-        }
-        Ok(Response::new(v1::ListPartitionsResponse { partitions }))
+        let unanswered = match principal.is_direct() {
+            true => Vec::new(),
+            false => self.ask_leaders(&topic, timeout, &mut partitions).await,
+        };
+        Ok(Response::new(v1::ListPartitionsResponse {
+            partitions,
+            unanswered,
+        }))
     }
 
     async fn list_offsets(
@@ -388,9 +408,11 @@ fn partition_to_wire(broker: &Broker, topic: &Topic, index: usize) -> v1::Partit
         leader_epoch: partition.leader_epoch.0 as i32,
         replicas: convert::broker_ids(&partition.replicas),
         in_sync_replicas: convert::broker_ids(&partition.isr),
+        unreported: true,
         ..Default::default()
     };
     if let Some(published) = broker.published(topic, index) {
+        wire.unreported = false;
         wire.log_start_offset = published.view.log_start().to_i64();
         wire.high_watermark = published.high_watermark.to_i64();
         wire.log_end_offset = published.view.end().to_i64();

@@ -8,6 +8,7 @@
 mod args;
 mod commands;
 mod contexts;
+mod coverage;
 mod failure;
 mod global;
 #[cfg(feature = "kubernetes")]

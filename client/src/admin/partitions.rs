@@ -5,17 +5,21 @@ use headwater_proto::v1;
 use super::Admin;
 use crate::error::Error;
 use crate::record::Position;
-use crate::types::{DeletedRecords, Partition, PartitionOffset};
+use crate::types::{DeletedRecords, ListPartitionsResponse, Partition, PartitionOffset};
 use crate::wire::{partition_number, wire_offset};
 
 impl Admin {
-    /// The partitions of a topic: leaders, replicas, offsets, sizes. Of a partition whose leader does not answer, offsets
-    /// and sizes are as another broker knows them, or 0.
+    /// The partitions of a topic: leaders, replicas, offsets, sizes. A partition without an answer from its leader is
+    /// [`unreported`](Partition::unreported), and its offsets and sizes are 0.
     pub async fn list_partitions(&self, topic: &str) -> Result<Vec<Partition>, Error> {
+        Ok(self.describe_partitions(topic).await?.partitions)
+    }
+
+    /// The same, with the leaders that did not answer.
+    pub async fn describe_partitions(&self, topic: &str) -> Result<ListPartitionsResponse, Error> {
         let topic = topic.to_owned();
         let request = self.any().unary(v1::ListPartitionsRequest { topic });
-        let answer = self.any().topic_service().list_partitions(request).await;
-        Ok(self.answer(answer)?.partitions)
+        self.answer(self.any().topic_service().list_partitions(request).await)
     }
 
     /// Turns positions into offsets; answers come in the order of the questions, and each may

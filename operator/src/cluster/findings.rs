@@ -128,6 +128,7 @@ mod tests {
     fn finding(severity: v1::Severity, reason: &str, message: &str) -> v1::Finding {
         v1::Finding {
             severity: severity.into(),
+            brokers: Vec::new(),
             reason: reason.to_owned(),
             subject: "demo".to_owned(),
             message: message.to_owned(),

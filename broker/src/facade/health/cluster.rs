@@ -1,98 +1,163 @@
-//! What is wrong with the brokers of a cluster and with the replicas that they hold.
+//! Findings that follow from the metadata: about the quorum, the brokers and their replicas.
 
-use headwater_core::metadata::{Duty, Image, Partition, Topic};
-use headwater_core::quorum::Status;
+use std::collections::BTreeSet;
 
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{Broker as Registered, Duty, Image, Partition, Topic};
+
+use super::Broker;
 use crate::findings::{Finding, FindingReason as Reason};
 
 /// Topics that a finding names; the message says how many there are.
 const TOPICS_NAMED_MAX: usize = 8;
 
-/// All findings of a cluster of several brokers. One that is alone has none: it is there or it is not.
-pub(super) fn findings(image: &Image, quorum: &Status) -> Vec<Finding> {
-    if image.brokers().count() < 2 {
-        return Vec::new();
+impl Broker {
+    /// A cluster of one broker has none.
+    pub(super) fn cluster_findings(&self) -> Vec<Finding> {
+        let image = self.image();
+        if image.brokers().count() < 2 {
+            return Vec::new();
+        }
+        let mut findings = Vec::new();
+        if !self.in_quorum() {
+            let voters = self.metadata.quorum().voters.present.len();
+            let message = format!(
+                "broker {} is not in contact with a leader of the metadata quorum, which needs {} of {voters} voters",
+                self.identity.broker_id,
+                voters / 2 + 1
+            );
+            findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
+        }
+        findings.extend(image.brokers().filter(|it| it.fenced).map(fenced));
+        findings.extend(image.brokers().filter_map(|it| drained(&image, it)));
+        findings.extend(replication(&image));
+        findings
     }
-    let mut findings = Vec::new();
-    if quorum.leader.is_none() {
-        let voters = quorum.voters.present.len();
-        let message = format!(
-            "the metadata quorum has no leader; {} of {voters} are needed",
-            voters / 2 + 1
-        );
-        findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
+}
+
+fn fenced(broker: &Registered) -> Finding {
+    let message = format!(
+        "broker {} is down, unreachable or still starting, and leads no partitions",
+        broker.id
+    );
+    Finding::new(Reason::BrokerFenced, &broker.node_name, message)
+}
+
+fn drained(image: &Image, broker: &Registered) -> Option<Finding> {
+    let Registered { id, replicas, .. } = broker;
+    let finding = |message| Finding::new(Reason::BrokerDrained, &broker.node_name, message);
+    match broker.duty {
+        Duty::Full => None,
+        Duty::Drained => Some(finding(format!("broker {id} is drained"))),
+        Duty::Leaving => {
+            let mut partitions = image.all_partitions();
+            let is_needed = partitions.any(|(_, it)| it.final_replicas().contains(id));
+            let remedy = match (broker.fenced, is_needed) {
+                (true, true) => format!(
+                    "start a broker with an empty data directory, then run `headwater broker replace {id} --wait`"
+                ),
+                (true, false) => "wait until its replicas are rebuilt on other brokers".to_owned(),
+                (false, _) => "none; stop it once it has left".to_owned(),
+            };
+            let message =
+                format!("broker {id} is leaving the cluster; it still holds {replicas} replicas");
+            Some(finding(message).with_remedy(remedy))
+        }
     }
-    for broker in image.brokers().filter(|broker| broker.fenced) {
-        let message = format!(
-            "broker {} is down, unreachable or still starting; other brokers lead its partitions",
-            broker.id
-        );
-        let name = broker.node_name.clone();
-        findings.push(Finding::new(Reason::BrokerFenced, name, message));
-    }
-    for broker in image.brokers().filter(|broker| broker.duty != Duty::Full) {
-        let does = match broker.duty {
-            Duty::Leaving => format!(
-                "is leaving the cluster; it still holds {} replicas",
-                broker.replicas
-            ),
-            Duty::Drained | Duty::Full => "is drained".to_owned(),
-        };
-        let message = format!("broker {} {does}", broker.id);
-        let name = broker.node_name.clone();
-        let finding = Finding::new(Reason::BrokerDrained, name, message);
-        findings.push(match broker.duty {
-            Duty::Leaving => finding.with_remedy("none; stop it once it has left"),
-            Duty::Drained | Duty::Full => finding,
-        });
-    }
-    let without_leader = |_: &Topic, partition: &Partition| partition.leader.is_none();
+}
+
+fn replication(image: &Image) -> impl Iterator<Item = Finding> {
     let too_few = |topic: &Topic, partition: &Partition| {
         partition.leader.is_some() && partition.isr.len() < topic.min_in_sync() as usize
     };
     let behind = |topic: &Topic, partition: &Partition| {
-        partition.isr.len() < partition.final_replicas().len() && !too_few(topic, partition)
+        partition.leader.is_some()
+            && partition.isr.len() < partition.final_replicas().len()
+            && !too_few(topic, partition)
     };
-    findings.extend(partitions(
-        image,
-        Reason::NoLeader,
-        "without a leader, which can be neither written nor read",
-        without_leader,
-    ));
-    findings.extend(partitions(
-        image,
-        Reason::TooFewInSync,
-        "with fewer replicas in sync than their topics require, which reject writes with acks=all",
-        too_few,
-    ));
-    findings.extend(partitions(
-        image,
-        Reason::ReplicasBehind,
-        "with replicas that are not in sync",
-        |topic, partition| partition.leader.is_some() && behind(topic, partition),
-    ));
-    findings
+    let leaderless = Affected::find(image, |_, partition| partition.leader.is_none());
+    let (too_few, behind) = (
+        Affected::find(image, too_few),
+        Affected::find(image, behind),
+    );
+    let findings = [
+        leaderless.map(|affected| {
+            let fault = "without a leader, which can be neither written nor read";
+            affected.finding(Reason::NoLeader, fault)
+        }),
+        too_few.map(|affected| {
+            let fault = "with fewer replicas in sync than their topics require, which reject writes with acks=all";
+            let finding = affected.finding(Reason::TooFewInSync, fault);
+            finding.with_remedy(affected.remedy(image))
+        }),
+        behind.map(|affected| {
+            let finding = affected.finding(Reason::ReplicasBehind, "with replicas that are not in sync");
+            finding.with_remedy(affected.remedy(image))
+        }),
+    ];
+    findings.into_iter().flatten()
 }
 
-/// One finding for all partitions that have a fault.
-fn partitions(
-    image: &Image,
-    reason: Reason,
-    fault: &str,
-    has_fault: impl Fn(&Topic, &Partition) -> bool,
-) -> Option<Finding> {
-    let (mut names, mut topics, mut count) = (Vec::new(), 0, 0);
-    for topic in image.all_topics() {
-        let faulty = topic.partitions.iter();
-        let faulty = faulty
-            .filter(|partition| has_fault(topic, partition))
-            .count();
-        count += faulty;
-        topics += usize::from(faulty > 0);
-        if faulty > 0 && names.len() < TOPICS_NAMED_MAX {
-            names.push(topic.name.as_str());
+/// All partitions with one fault.
+#[derive(Default)]
+struct Affected<'a> {
+    partitions: usize,
+    topics: usize,
+    names: Vec<&'a str>,
+    leaders: BTreeSet<BrokerId>,
+    out_of_sync: BTreeSet<BrokerId>,
+}
+
+impl<'a> Affected<'a> {
+    fn find(image: &'a Image, has_fault: impl Fn(&Topic, &Partition) -> bool) -> Option<Self> {
+        let mut affected = Affected::default();
+        for topic in image.all_topics() {
+            let before = affected.partitions;
+            for partition in topic.partitions.iter().filter(|it| has_fault(topic, it)) {
+                affected.partitions += 1;
+                affected.leaders.extend(partition.leader);
+                let replicas = partition.final_replicas().iter();
+                let out_of_sync = replicas.filter(|id| !partition.isr.contains(id));
+                affected.out_of_sync.extend(out_of_sync);
+            }
+            if affected.partitions > before {
+                affected.topics += 1;
+                if affected.names.len() < TOPICS_NAMED_MAX {
+                    affected.names.push(topic.name.as_str());
+                }
+            }
         }
+        (affected.partitions > 0).then_some(affected)
     }
-    let message = format!("partitions {fault}: {count}; topics that have them: {topics}");
-    (count > 0).then(|| Finding::new(reason, names.join(", "), message))
+
+    fn finding(&self, reason: Reason, fault: &str) -> Finding {
+        let (count, topics) = (self.partitions, self.topics);
+        let message = format!("partitions {fault}: {count}; topics that have them: {topics}");
+        Finding::new(reason, self.names.join(", "), message)
+    }
+
+    fn remedy(&self, image: &Image) -> String {
+        let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
+        let (down, live): (BTreeSet<_>, BTreeSet<_>) =
+            self.out_of_sync.iter().copied().partition(is_down);
+        if !down.is_empty() {
+            return format!("bring back {}; see BROKER_FENCED", brokers(&down));
+        }
+        if live.is_empty() {
+            return "raise the topic's replication factor, or lower its min_in_sync_replicas"
+                .to_owned();
+        }
+        format!(
+            "wait for {} to catch up; otherwise check the disks, and the network to the leaders ({}). If a leader is at \
+             fault, `headwater broker drain` moves its partitions",
+            brokers(&live),
+            brokers(&self.leaders)
+        )
+    }
+}
+
+fn brokers(ids: &BTreeSet<BrokerId>) -> String {
+    let plural = if ids.len() == 1 { "" } else { "s" };
+    let ids: Vec<_> = ids.iter().map(ToString::to_string).collect();
+    format!("broker{plural} {}", ids.join(", "))
 }

@@ -3,10 +3,11 @@
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use headwater_client::types::{Severity, TopicConfig};
+use headwater_client::types::{Finding, Severity, TopicConfig};
 use headwater_client::{Client, Error, Position, ProducerConfig, ProducerRecord};
 use serde::Serialize;
 
+use crate::commands::operation::show_brokers;
 use crate::failure::{Failure, Outcome};
 use crate::output::{Answer, Format, OutputArgs, print};
 use crate::place::Place;
@@ -224,22 +225,34 @@ async fn cluster(session: &Session, endpoint: &str) -> Outcome<(Client, String)>
 }
 
 async fn health(client: &Client) -> Outcome<((), String)> {
-    let health = client.admin().health().await;
-    let health = health.map_err(|error| Failure::from_client("ask for findings", &error))?;
+    let failed = |error: Error| Failure::from_client("ask for findings", &error);
+    let (admin, _) = client.admin().reporter().await.map_err(failed)?;
+    let health = admin.health().await.map_err(failed)?;
+    let about = |finding: &Finding| match finding.brokers.is_empty() {
+        true => finding.subject.clone(),
+        false => format!(
+            "{} on broker {}",
+            finding.subject,
+            show_brokers(&finding.brokers)
+        ),
+    };
     match health
         .findings
         .iter()
         .find(|finding| finding.severity() == Severity::Critical)
     {
         Some(finding) => Err(Failure::new("not healthy")
-            .why(format!("{}: {}", finding.subject, finding.message))
+            .why(format!("{}: {}", about(finding), finding.message))
             .fix(finding.remedy.clone())),
         None if health.findings.is_empty() => Ok(((), "no findings".to_owned())),
         None => {
             let count = health.findings.len();
+            let silent = health.unanswered.iter();
+            let silent = silent.map(|it| format!("; broker {} did not answer", it.broker_id));
+            let silent: String = silent.collect();
             Ok((
                 (),
-                format!("{count} findings, none critical; see `headwater cluster health`"),
+                format!("{count} findings, none critical{silent}; see `headwater cluster health`"),
             ))
         }
     }

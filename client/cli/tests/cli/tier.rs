@@ -4,6 +4,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
 use headwater_proto::v1;
+use headwater_proto::v1::cluster_service_server::{ClusterService, ClusterServiceServer};
 use headwater_proto::v1::tier_service_server::{TierService, TierServiceServer};
 use headwater_proto::v1::topic_service_server::{TopicService, TopicServiceServer};
 use headwater_proto::v1::verify_tier_response::Event;
@@ -42,6 +43,7 @@ impl Fake {
             verified: Mutex::default(),
         });
         let served = tonic::transport::Server::builder()
+            .add_service(ClusterServiceServer::from_arc(shared.clone()))
             .add_service(TierServiceServer::from_arc(shared.clone()))
             .add_service(TopicServiceServer::from_arc(shared.clone()))
             .serve_with_incoming(TcpListenerStream::new(listener));
@@ -102,6 +104,7 @@ impl TierService for Shared {
         Ok(Response::new(v1::GetTierStatusResponse {
             tier,
             partitions: partitions.collect(),
+            unanswered: Vec::new(),
         }))
     }
 
@@ -123,7 +126,7 @@ impl TierService for Shared {
     }
 }
 
-/// The calls of TopicService that no test makes; spelled as the trait's macro does.
+/// The calls that no test makes; spelled as the trait's macro does.
 macro_rules! unimplemented_calls {
     ($($name:ident: $request:ident => $response:ident),* $(,)?) => {
         $(fn $name<'a, 'b>(
@@ -175,6 +178,39 @@ impl TopicService for Shared {
     }
 }
 
+#[tonic::async_trait]
+impl ClusterService for Shared {
+    async fn get_cluster(
+        &self,
+        _request: Request<v1::GetClusterRequest>,
+    ) -> Result<Response<v1::GetClusterResponse>, Status> {
+        Ok(Response::new(v1::GetClusterResponse::default()))
+    }
+
+    type WatchMetadataStream = futures::stream::Empty<Result<v1::WatchMetadataResponse, Status>>;
+
+    async fn watch_metadata(
+        &self,
+        _request: Request<v1::WatchMetadataRequest>,
+    ) -> Result<Response<Self::WatchMetadataStream>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
+    unimplemented_calls! {
+        list_brokers: ListBrokersRequest => ListBrokersResponse,
+        get_metadata: GetMetadataRequest => GetMetadataResponse,
+        get_health: GetHealthRequest => GetHealthResponse,
+        get_quorum: GetQuorumRequest => GetQuorumResponse,
+        drain_broker: DrainBrokerRequest => DrainBrokerResponse,
+        undrain_broker: UndrainBrokerRequest => UndrainBrokerResponse,
+        decommission_broker: DecommissionBrokerRequest => DecommissionBrokerResponse,
+        replace_broker: ReplaceBrokerRequest => ReplaceBrokerResponse,
+        rebalance_partitions: RebalancePartitionsRequest => RebalancePartitionsResponse,
+        move_partition: MovePartitionRequest => MovePartitionResponse,
+        elect_leader: ElectLeaderRequest => ElectLeaderResponse,
+    }
+}
+
 fn summary(problems: i64) -> Event {
     Event::Summary(v1::VerifyTierSummary {
         partitions: 1,
@@ -182,6 +218,7 @@ fn summary(problems: i64) -> Event {
         bytes: 4096,
         problems,
         checksums: true,
+        partitions_unchecked: Some(0),
     })
 }
 

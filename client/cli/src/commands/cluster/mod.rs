@@ -1,13 +1,14 @@
 //! `headwater cluster`.
 
+mod health;
 #[cfg(feature = "embedded")]
 mod local;
 pub(super) mod partitions;
 
 use headwater_client::Error;
-use headwater_client::types::{
-    Broker, BrokerDuty, BrokerState, Finding, GetClusterResponse, GetHealthResponse, Severity,
-};
+use headwater_client::types::{Broker, BrokerDuty, BrokerState, GetClusterResponse};
+#[cfg(feature = "kubernetes")]
+pub(crate) use health::HealthView;
 use serde::Serialize;
 
 use crate::failure::{Failure, Outcome};
@@ -68,10 +69,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
 
 async fn ask(question: Question, session: &Session) -> Outcome {
     let doing = "ask the cluster";
-    let (admin, target) = session.admin(doing).await?;
     let failed = |error: Error| Failure::from_client(doing, &error);
     match question {
         Question::Info(args) => {
+            let (admin, target) = session.admin(doing).await?;
             let cluster = admin.cluster().await.map_err(failed)?;
             print(
                 args.output,
@@ -79,20 +80,13 @@ async fn ask(question: Question, session: &Session) -> Outcome {
             )
         }
         Question::Brokers(args) => {
+            let (admin, _, coverage) = session.reporter(doing).await?;
             let brokers = admin.brokers().await.map_err(failed)?;
             let brokers = brokers.into_iter().map(BrokerView::from).collect();
-            print(args.output, &BrokerList { brokers })
+            let coverage = coverage.of_metadata();
+            coverage.print(session, args.output, &BrokerList { brokers })
         }
-        Question::Health(args) => {
-            let health = HealthView::from(admin.health().await.map_err(failed)?);
-            print(args.output, &health)?;
-            match health.healthy {
-                true => Ok(()),
-                false => Err(Failure::new("the cluster is not healthy")
-                    .why("at least one finding is critical")
-                    .fix("see the remedies above")),
-            }
-        }
+        Question::Health(args) => health::run(args, session).await,
     }
 }
 
@@ -244,102 +238,5 @@ impl Answer for BrokerList {
             .iter()
             .map(|broker| broker.broker_id.to_string())
             .collect()
-    }
-}
-
-/// What is wrong with a cluster, as it says itself.
-#[derive(Debug, Serialize)]
-pub(crate) struct HealthView {
-    /// Whether nothing is critical.
-    pub(crate) healthy: bool,
-    findings: Vec<FindingView>,
-}
-
-#[derive(Debug, Serialize)]
-struct FindingView {
-    severity: &'static str,
-    reason: String,
-    subject: String,
-    message: String,
-    remedy: String,
-}
-
-impl From<GetHealthResponse> for HealthView {
-    fn from(health: GetHealthResponse) -> HealthView {
-        let finding = |finding: Finding| FindingView {
-            severity: match finding.severity() {
-                Severity::Critical => "critical",
-                Severity::Warning => "warning",
-                Severity::Info => "info",
-                Severity::Unspecified => "unknown",
-            },
-            reason: finding.reason,
-            subject: finding.subject,
-            message: finding.message,
-            remedy: finding.remedy,
-        };
-        let findings = health.findings.into_iter().map(finding).collect();
-        HealthView {
-            healthy: health.healthy,
-            findings,
-        }
-    }
-}
-
-impl Answer for HealthView {
-    fn table(&self) -> String {
-        let mut text = match (self.healthy, self.findings.len()) {
-            (true, 0) => "✓ healthy: nothing to report".to_owned(),
-            (true, _) => "✓ healthy".to_owned(),
-            (false, _) => "✗ not healthy".to_owned(),
-        };
-        for finding in &self.findings {
-            let FindingView {
-                severity,
-                reason,
-                subject,
-                message,
-                remedy,
-            } = finding;
-            text.push_str(&format!(
-                "\n\n{severity}: {subject} ({reason})\n  why: {message}"
-            ));
-            if !remedy.is_empty() {
-                text.push_str(&format!("\n  fix: {remedy}"));
-            }
-        }
-        text
-    }
-
-    fn names(&self) -> Vec<String> {
-        self.findings
-            .iter()
-            .map(|finding| finding.reason.clone())
-            .collect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_finding_says_what_why_and_the_remedy() {
-        let finding = FindingView {
-            severity: "critical",
-            reason: "STORAGE_FULL".into(),
-            subject: "broker 1".into(),
-            message: "the disk is full".into(),
-            remedy: "free some space".into(),
-        };
-        let health = HealthView {
-            healthy: false,
-            findings: vec![finding],
-        };
-        assert_eq!(
-            health.table(),
-            "✗ not healthy\n\ncritical: broker 1 (STORAGE_FULL)\n  why: the disk is full\n  \
-             fix: free some space"
-        );
     }
 }

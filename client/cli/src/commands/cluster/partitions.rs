@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::commands::operation::{OperationArgs, Until, carry_out, show_brokers, show_leader};
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns, print};
+use crate::output::{Answer, OutputArgs, columns};
 use crate::session::Session;
 
 /// Which partitions to show.
@@ -62,7 +62,7 @@ pub(crate) struct ElectArgs {
 /// Shows partitions.
 pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
     let doing = "list partitions";
-    let (admin, target) = session.admin(doing).await?;
+    let (admin, target, coverage) = session.reporter(doing).await?;
     let topics: Vec<String> = args.topics.iter().map(|name| target.topic(name)).collect();
     let names: Vec<&str> = topics.iter().map(String::as_str).collect();
     let metadata = admin.metadata(&names).await;
@@ -70,7 +70,8 @@ pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
     let views = metadata.topics.into_iter().flat_map(PartitionView::of);
     let partitions = views.filter(|view| !args.moving || !view.moving_to.is_empty());
     let partitions = partitions.collect();
-    print(args.output.output, &PartitionList { partitions })?;
+    let coverage = coverage.of_metadata();
+    coverage.print(session, args.output.output, &PartitionList { partitions })?;
     match metadata.missing_topics.first() {
         None => Ok(()),
         Some(missing) => Err(Failure::new(format!("there is no topic {missing}"))

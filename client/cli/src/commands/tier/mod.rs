@@ -9,7 +9,7 @@ use headwater_client::Admin;
 
 use crate::contexts::Target;
 use crate::failure::{Failure, Outcome};
-use crate::output::{OutputArgs, print};
+use crate::output::OutputArgs;
 use crate::session::Session;
 
 /// Inspect and verify tiered storage
@@ -24,7 +24,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         output: OutputArgs,
     },
-    /// Verify the objects in the tier; exit code 1 if any is missing or damaged
+    /// Verify the objects in the tier; exit code 1 if any is missing, damaged or unchecked
     #[command(after_help = VERIFY_HELP)]
     Verify(verify::Args),
     /// Release a restored cluster's hold on the old cluster's objects
@@ -53,14 +53,19 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::Status { topics, output } => {
             let doing = "ask for the state of the tier";
-            let (admin, target) = session.admin(doing).await?;
+            let (admin, target, coverage) = session.reporter(doing).await?;
             let Some(topics) = named(&admin, &target, &topics, doing).await? else {
                 return nothing(session, &target);
             };
             let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
             let status = admin.tier_status(&topics).await;
             let status = status.map_err(|error| Failure::from_client(doing, &error))?;
-            print(output.output, &status::StatusView::from(status))
+            let coverage = coverage.without(status.unanswered.clone());
+            let mut view = status::StatusView::from(status);
+            if coverage.single_broker {
+                view.forget_totals();
+            }
+            coverage.print(session, output.output, &view)
         }
         Command::Verify(args) => verify::run(args, session).await,
         #[cfg(feature = "embedded")]

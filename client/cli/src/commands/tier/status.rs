@@ -5,6 +5,7 @@ use std::time::Duration;
 use headwater_client::types::{GetTierStatusResponse, PartitionTierStatus, TierInfo};
 use serde::Serialize;
 
+use crate::coverage::show_known;
 use crate::moment::show_utc;
 use crate::output::{Answer, columns, facts};
 use crate::units::{show_age, show_bytes, show_count, show_many};
@@ -22,14 +23,16 @@ struct TierView {
     url: String,
     reachable: bool,
     #[serde(skip_serializing_if = "String::is_empty")]
+    uploads_stopped: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
     last_error: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     last_error_time_ms: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     last_success_time_ms: Option<i64>,
-    upload_backlog_bytes: i64,
-    tiered_bytes: i64,
-    garbage_objects: i64,
+    upload_backlog_bytes: Option<i64>,
+    tiered_bytes: Option<i64>,
+    garbage_objects: Option<i64>,
 }
 
 #[derive(Serialize)]
@@ -37,19 +40,19 @@ struct PartitionView {
     topic: String,
     partition: i32,
     tiering: bool,
-    log_start_offset: i64,
-    local_start_offset: i64,
+    log_start_offset: Option<i64>,
+    local_start_offset: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     tier_start_offset: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     tier_end_offset: Option<i64>,
-    high_watermark: i64,
-    local_bytes: i64,
-    tiered_bytes: i64,
-    tiered_segments: i64,
-    uploading_segments: i32,
-    backlog_segments: i32,
-    backlog_bytes: i64,
+    high_watermark: Option<i64>,
+    local_bytes: Option<i64>,
+    tiered_bytes: Option<i64>,
+    tiered_segments: Option<i64>,
+    uploading_segments: Option<i64>,
+    backlog_segments: Option<i64>,
+    backlog_bytes: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     backlog_age_ms: Option<i64>,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -59,9 +62,30 @@ struct PartitionView {
 impl From<GetTierStatusResponse> for StatusView {
     fn from(status: GetTierStatusResponse) -> StatusView {
         let partitions = status.partitions.into_iter().map(PartitionView::from);
-        StatusView {
+        let mut view = StatusView {
             tier: status.tier.map(TierView::from),
             partitions: partitions.collect(),
+        };
+        let mut partitions = view.partitions.iter();
+        if !status.unanswered.is_empty() || partitions.any(|it| it.backlog_bytes.is_none()) {
+            view.forget_totals();
+        }
+        if let Some(tier) = &mut view.tier
+            && view.partitions.iter().any(|it| it.tiered_bytes.is_none())
+        {
+            tier.tiered_bytes = None;
+        }
+        view
+    }
+}
+
+impl StatusView {
+    /// Totals that leave out a broker or a partition would be too low.
+    pub(super) fn forget_totals(&mut self) {
+        if let Some(tier) = &mut self.tier {
+            tier.upload_backlog_bytes = None;
+            tier.tiered_bytes = None;
+            tier.garbage_objects = None;
         }
     }
 }
@@ -71,33 +95,36 @@ impl From<TierInfo> for TierView {
         TierView {
             url: tier.url,
             reachable: tier.reachable,
+            uploads_stopped: tier.uploads_stopped,
             last_error: tier.last_error,
             last_error_time_ms: tier.last_error_time_ms,
             last_success_time_ms: tier.last_success_time_ms,
-            upload_backlog_bytes: tier.upload_backlog_bytes,
-            tiered_bytes: tier.tiered_bytes,
-            garbage_objects: tier.garbage_objects,
+            upload_backlog_bytes: Some(tier.upload_backlog_bytes),
+            tiered_bytes: Some(tier.tiered_bytes),
+            garbage_objects: Some(tier.garbage_objects),
         }
     }
 }
 
 impl From<PartitionTierStatus> for PartitionView {
     fn from(partition: PartitionTierStatus) -> PartitionView {
+        let known = |value: i64| (!partition.unreported).then_some(value);
+        let tiered = |value| known(value).filter(|_| !partition.tiered_size_unknown);
         PartitionView {
             topic: partition.topic,
             partition: partition.partition,
             tiering: partition.tiering,
-            log_start_offset: partition.log_start_offset,
-            local_start_offset: partition.local_start_offset,
+            log_start_offset: known(partition.log_start_offset),
+            local_start_offset: known(partition.local_start_offset),
             tier_start_offset: partition.tier_start_offset,
             tier_end_offset: partition.tier_end_offset,
-            high_watermark: partition.high_watermark,
-            local_bytes: partition.local_bytes,
-            tiered_bytes: partition.tiered_bytes,
-            tiered_segments: partition.tiered_segments,
-            uploading_segments: partition.uploading_segments,
-            backlog_segments: partition.backlog_segments,
-            backlog_bytes: partition.backlog_bytes,
+            high_watermark: known(partition.high_watermark),
+            local_bytes: known(partition.local_bytes),
+            tiered_bytes: tiered(partition.tiered_bytes),
+            tiered_segments: tiered(partition.tiered_segments),
+            uploading_segments: known(partition.uploading_segments.into()),
+            backlog_segments: known(partition.backlog_segments.into()),
+            backlog_bytes: known(partition.backlog_bytes),
             backlog_age_ms: partition.backlog_age_ms,
             last_error: partition.last_error,
         }
@@ -111,6 +138,9 @@ fn natural(value: i64) -> u64 {
 
 impl TierView {
     fn state(&self) -> String {
+        if !self.uploads_stopped.is_empty() {
+            return self.uploads_stopped.clone();
+        }
         if self.reachable {
             return "reachable".to_owned();
         }
@@ -128,11 +158,14 @@ impl TierView {
         let mut pairs = vec![
             ("tier", self.url.clone()),
             ("state", self.state()),
-            ("in the tier", show_bytes(natural(self.tiered_bytes))),
-            ("to upload", show_bytes(natural(self.upload_backlog_bytes))),
+            ("in the tier", show_known(self.tiered_bytes, show_bytes)),
+            (
+                "to upload",
+                show_known(self.upload_backlog_bytes, show_bytes),
+            ),
         ];
-        if self.garbage_objects > 0 {
-            pairs.push(("to delete", show_many(self.garbage_objects, "object")));
+        if let Some(objects @ 1..) = self.garbage_objects {
+            pairs.push(("to delete", show_many(objects, "object")));
         }
         facts(&pairs)
     }
@@ -144,25 +177,28 @@ impl PartitionView {
     }
 
     fn row(&self) -> Vec<String> {
-        let count = |value| show_count(natural(value));
+        let count = |value| show_known(value, show_count);
         let waiting = |age_ms| show_age(Duration::from_millis(natural(age_ms)));
         let backlog = match self.backlog_segments {
-            0 => String::new(),
-            _ => show_bytes(natural(self.backlog_bytes)),
+            Some(0) => String::new(),
+            _ => show_known(self.backlog_bytes, show_bytes),
         };
         let uploading = match self.uploading_segments {
-            0 => String::new(),
-            segments => count(segments.into()),
+            Some(0) => String::new(),
+            segments => count(segments),
         };
         vec![
             self.name(),
             if self.tiering { "on" } else { "off" }.to_owned(),
             count(self.log_start_offset),
             count(self.local_start_offset),
-            self.tier_end_offset.map(count).unwrap_or_default(),
+            match (self.tier_end_offset, self.high_watermark) {
+                (None, Some(_)) => String::new(),
+                (end, _) => count(end),
+            },
             count(self.high_watermark),
-            show_bytes(natural(self.local_bytes)),
-            show_bytes(natural(self.tiered_bytes)),
+            show_known(self.local_bytes, show_bytes),
+            show_known(self.tiered_bytes, show_bytes),
             count(self.tiered_segments),
             uploading,
             backlog,
@@ -251,7 +287,20 @@ mod tests {
                     ..PartitionTierStatus::default()
                 },
             ],
+            unanswered: Vec::new(),
         }
+    }
+
+    #[test]
+    fn numbers_that_no_leader_reported_are_unknown() {
+        let mut status = status();
+        status.partitions[1].unreported = true;
+        let view = StatusView::from(status);
+        let table = view.table();
+        assert!(table.contains("to upload     ?"), "{table}");
+        assert!(!table.contains(" 0 B"), "{table}");
+        let json = serde_json::to_value(&view).unwrap();
+        assert!(json["partitions"][1]["high_watermark"].is_null());
     }
 
     #[test]

@@ -10,17 +10,18 @@ use headwater_client::types::{
 use indicatif::ProgressBar;
 use serde::Serialize;
 
+use crate::coverage::show_known;
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns, print};
+use crate::output::{Answer, OutputArgs, columns};
 use crate::session::Session;
 use crate::talk::Talk;
-use crate::units::{show_bytes, show_many};
+use crate::units::{show_bytes, show_count, show_many};
 
 /// Problems that are shown. A bucket that was emptied has as many as there were objects, and they
 /// all say the same.
 const PROBLEMS_MAX: usize = 1000;
 
-/// Verify the objects in the tier; exit code 1 if any is missing or damaged
+/// Verify the objects in the tier; exit code 1 if any is missing, damaged or unchecked
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// `name` or `namespace/name` [default: all topics, or those of namespace -n]
@@ -36,7 +37,7 @@ pub(crate) struct Args {
 /// Runs it.
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let doing = "check the tier";
-    let (admin, target) = session.admin(doing).await?;
+    let (admin, target, coverage) = session.reporter(doing).await?;
     let Some(topics) = super::named(&admin, &target, &args.topics, doing).await? else {
         return super::nothing(session, &target);
     };
@@ -45,9 +46,12 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let events = events.map_err(|error| Failure::from_client(doing, &error))?;
     let mut found = Verification::default();
     let outcome = gather(events, &mut found, session.talk).await;
+    if let Some(summary) = found.summary.as_mut().filter(|_| coverage.single_broker) {
+        summary.partitions_unchecked = None;
+    }
     // What was found before a failure is found.
     if outcome.is_ok() || found.count > 0 {
-        print(args.output.output, &found)?;
+        coverage.print(session, args.output.output, &found)?;
     }
     outcome?;
     found.judge()
@@ -147,6 +151,8 @@ struct SummaryView {
     bytes: i64,
     problems: i64,
     checksums: bool,
+    /// `None` if a broker of an older version checked only the partitions that it leads.
+    partitions_unchecked: Option<i64>,
 }
 
 impl From<TierProblem> for ProblemView {
@@ -178,6 +184,7 @@ impl From<VerifyTierSummary> for SummaryView {
             bytes: summary.bytes,
             problems: summary.problems,
             checksums: summary.checksums,
+            partitions_unchecked: summary.partitions_unchecked.or(Some(0)),
         }
     }
 }
@@ -198,7 +205,16 @@ impl Verification {
         let said = self.summary.as_ref().map_or(0, |summary| summary.problems);
         let count = usize::try_from(said).unwrap_or(0).max(self.count);
         if count == 0 {
-            return Ok(());
+            let incomplete = Failure::new("not every partition was verified");
+            return match self.summary.as_ref().map(|it| it.partitions_unchecked) {
+                None | Some(Some(0)) => Ok(()),
+                Some(Some(_)) => Err(incomplete
+                    .why("the broker has lost contact with the metadata quorum")
+                    .fix("see `headwater cluster health`, then run the same command again")),
+                Some(None) => Err(incomplete
+                    .why("this broker's version checks only the partitions that it leads")
+                    .fix("upgrade a broker, then run the same command again")),
+            };
         }
         let failure = Failure::new(format!(
             "the tier failed verification: {}",
@@ -257,7 +273,13 @@ impl Answer for Verification {
                 show_many(summary.objects, "object"),
                 show_many(summary.partitions, "partition")
             );
+            let unchecked = summary.partitions_unchecked;
             parts.push(match (summary.problems, summary.checksums) {
+                (problems, _) if unchecked != Some(0) => format!(
+                    "✗ {what}: {}; partitions not checked: {}",
+                    show_many(problems, "problem"),
+                    show_known(unchecked, show_count)
+                ),
                 (0, true) => format!("✓ {what}: all present and intact"),
                 (0, false) => format!(
                     "✓ {what}: all present with the right size; checksums were not compared"
@@ -300,6 +322,7 @@ mod tests {
             bytes: 5 << 30,
             problems,
             checksums,
+            partitions_unchecked: Some(0),
         })
     }
 
@@ -349,6 +372,17 @@ mod tests {
             let failure = outcome.unwrap_err();
             assert!(failure.to_string().contains("nothing is lost"), "{failure}");
         }
+    }
+
+    #[tokio::test]
+    async fn an_unchecked_partition_is_a_failure() {
+        let (outcome, found) = check(vec![TierEvent::Summary(VerifyTierSummary {
+            partitions_unchecked: Some(2),
+            ..VerifyTierSummary::default()
+        })])
+        .await;
+        assert_eq!(outcome.unwrap_err().exit, Exit::Error);
+        assert!(found.table().ends_with("partitions not checked: 2"));
     }
 
     #[tokio::test]

@@ -63,7 +63,10 @@ pub(super) async fn topics(args: TopicArgs, session: &Session) -> Outcome {
         let held = partitions
             .iter()
             .map(|p| p.high_watermark - p.log_start_offset);
-        let records = show_many(held.sum::<i64>(), "record");
+        let records = match partitions.iter().any(|partition| partition.unreported) {
+            true => "an unknown number of records".to_owned(),
+            false => show_many(held.sum::<i64>(), "record"),
+        };
         described.push(format!("{} with {records}", topic.name));
         found.push(topic);
     }

@@ -134,7 +134,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             }
         }
         Command::List(args) => {
-            let (admin, target) = session.admin("list topics").await?;
+            let (admin, target, coverage) = session.reporter("list topics").await?;
             let namespace = args.namespace(session, target);
             let topics = admin.list_topics(namespace.as_deref()).await;
             let topics = topics.map_err(|error| Failure::from_client("list topics", &error))?;
@@ -144,15 +144,18 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                     "there are no topics{place} yet; `headwater topic create NAME` creates one"
                 ));
             }
-            print(args.output.output, &TopicList::from(topics))
+            let coverage = coverage.of_metadata();
+            coverage.print(session, args.output.output, &TopicList::from(topics))
         }
         Command::Describe { topic, output } => {
-            let (admin, target) = session.admin("describe a topic").await?;
+            let (admin, target, coverage) = session.reporter("describe a topic").await?;
             let name = target.topic(&topic);
             let topic = get(&admin, &name).await?;
-            let partitions = admin.list_partitions(&name).await;
-            let partitions = partitions.map_err(|error| failed("describe", &name, &error))?;
-            print(output.output, &TopicDescription::new(topic, partitions))
+            let listed = admin.describe_partitions(&name).await;
+            let listed = listed.map_err(|error| failed("describe", &name, &error))?;
+            let description = TopicDescription::new(topic, listed.partitions);
+            let coverage = coverage.of_metadata().without(listed.unanswered);
+            coverage.print(session, output.output, &description)
         }
         Command::Edit {
             topic,

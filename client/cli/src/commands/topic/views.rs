@@ -7,6 +7,7 @@ use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
+use crate::coverage::show_known;
 use crate::moment::show_utc;
 use crate::output::{Answer, columns, facts};
 use crate::units::{show_bytes, show_count, show_duration};
@@ -149,16 +150,17 @@ struct PartitionView {
     leader_epoch: i32,
     replicas: Vec<i32>,
     in_sync_replicas: Vec<i32>,
-    log_start_offset: i64,
-    high_watermark: i64,
-    log_end_offset: i64,
-    synced_end_offset: i64,
-    size_bytes: i64,
-    segments: i32,
+    log_start_offset: Option<i64>,
+    high_watermark: Option<i64>,
+    log_end_offset: Option<i64>,
+    synced_end_offset: Option<i64>,
+    size_bytes: Option<i64>,
+    segments: Option<i64>,
 }
 
 impl From<Partition> for PartitionView {
     fn from(partition: Partition) -> PartitionView {
+        let known = |value: i64| (!partition.unreported).then_some(value);
         PartitionView {
             topic: partition.topic,
             partition: partition.partition,
@@ -166,12 +168,12 @@ impl From<Partition> for PartitionView {
             leader_epoch: partition.leader_epoch,
             replicas: partition.replicas,
             in_sync_replicas: partition.in_sync_replicas,
-            log_start_offset: partition.log_start_offset,
-            high_watermark: partition.high_watermark,
-            log_end_offset: partition.log_end_offset,
-            synced_end_offset: partition.synced_end_offset,
-            size_bytes: partition.size_bytes,
-            segments: partition.segments,
+            log_start_offset: known(partition.log_start_offset),
+            high_watermark: known(partition.high_watermark),
+            log_end_offset: known(partition.log_end_offset),
+            synced_end_offset: known(partition.synced_end_offset),
+            size_bytes: known(partition.size_bytes),
+            segments: known(partition.segments.into()),
         }
     }
 }
@@ -189,13 +191,13 @@ impl TopicDescription {
 
 impl Answer for TopicDescription {
     fn table(&self) -> String {
-        let count = |value: i64| show_count(u64::try_from(value).unwrap_or(0));
-        let records = |p: &PartitionView| (p.high_watermark - p.log_start_offset).max(0);
-        let total: i64 = self.partitions.iter().map(records).sum();
-        let bytes: i64 = self.partitions.iter().map(|p| p.size_bytes).sum();
+        let count = |value| show_known(value, show_count);
+        let records = |p: &PartitionView| Some((p.high_watermark? - p.log_start_offset?).max(0));
+        let total = self.partitions.iter().map(records).sum();
+        let bytes = self.partitions.iter().map(|p| p.size_bytes).sum();
         let summary = facts(&[
             ("records", count(total)),
-            ("size", show_bytes(u64::try_from(bytes).unwrap_or(0))),
+            ("size", show_known(bytes, show_bytes)),
         ]);
         let setting = |(setting, number): (&Setting, i64)| {
             let source = match self.topic.config.0.get(setting) {
@@ -221,8 +223,8 @@ impl Answer for TopicDescription {
                 count(p.log_start_offset),
                 count(p.high_watermark),
                 count(records(p)),
-                show_bytes(u64::try_from(p.size_bytes).unwrap_or(0)),
-                p.segments.to_string(),
+                show_known(p.size_bytes, show_bytes),
+                count(p.segments),
             ]
         };
         let header = [

@@ -18,7 +18,7 @@ pub(super) async fn add_health(
     let ready = cluster.brokers.iter_mut().filter(|broker| broker.ready);
     let requests = ready.map(|broker| async move {
         let health = ask_broker(kubernetes, session, namespace, &broker.pod, async |admin| {
-            admin.health().await
+            admin.broker_health().await
         });
         match health.await {
             Ok(health) => Some((broker.pod.clone(), health)),
@@ -64,6 +64,7 @@ fn merge(answers: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHealth
     GetHealthResponse {
         healthy,
         findings: findings.collect(),
+        unanswered: Vec::new(),
     }
 }
 
@@ -81,7 +82,15 @@ mod tests {
             ..Finding::default()
         };
         let answer = |pod: &str, healthy, findings| {
-            (pod.to_owned(), GetHealthResponse { healthy, findings })
+            let unanswered = Vec::new();
+            (
+                pod.to_owned(),
+                GetHealthResponse {
+                    healthy,
+                    findings,
+                    unanswered,
+                },
+            )
         };
         let behind = finding(Severity::Warning, "behind");
         let answers = vec![

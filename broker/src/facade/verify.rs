@@ -1,0 +1,218 @@
+//! Verifies the objects in the tier. The tier is shared and its heads are in the metadata, so one broker checks every
+//! partition, whichever broker leads it.
+
+use std::sync::Arc;
+
+use headwater_core::ids::PartitionIdx;
+use headwater_core::metadata::Topic;
+use headwater_log::PartitionKey;
+use headwater_tier::{Depth, Head, Problem, ProblemKind};
+use tokio::sync::mpsc;
+
+use super::Broker;
+use crate::auth::Principal;
+use crate::error::BrokerError;
+use crate::findings::Finding;
+use crate::tier::{BrokerTier, head};
+
+/// Something that `verify` says on its way.
+pub enum VerifyEvent {
+    /// Objects and bytes that are to be looked at in all. Comes once, when it is known; not at all from a check that is
+    /// through before.
+    Total(u64, u64),
+    /// Objects and bytes that were looked at.
+    Progress(u64, u64),
+    /// An object that is not as it must be.
+    Problem {
+        /// `namespace/name`.
+        topic: String,
+        /// Its number.
+        partition: u32,
+        /// What is wrong.
+        problem: Problem,
+        /// Whether this broker leads the partition and its disk still has these records.
+        held_locally: bool,
+    },
+}
+
+/// The extent of a verification.
+#[derive(Default)]
+pub struct Verified {
+    /// Partitions with objects in the tier that were checked.
+    pub partitions: u64,
+    /// Partitions that were skipped because this broker's metadata was stale.
+    pub unchecked: u64,
+    /// Partitions whose checksums all match, as subjects of findings.
+    pub intact: Vec<String>,
+}
+
+struct Target {
+    topic: Arc<str>,
+    key: PartitionKey,
+}
+
+/// The receiver of the events is gone.
+struct Cancelled;
+
+struct Verifier<'a> {
+    broker: &'a Broker,
+    tier: &'a BrokerTier,
+    depth: Depth,
+    events: &'a mpsc::Sender<VerifyEvent>,
+    objects: u64,
+    bytes: u64,
+    verified: Verified,
+}
+
+impl Broker {
+    /// Checks the objects of these topics (none: of all). Stops early if the receiver of `events` is dropped.
+    pub async fn verify_tier(
+        &self,
+        principal: &Principal,
+        topics: &[String],
+        depth: Depth,
+        events: mpsc::Sender<VerifyEvent>,
+    ) -> Result<Verified, BrokerError> {
+        let tier = self.tier()?;
+        let image = self.image();
+        let topics = self.tier_topics(&image, principal, topics)?;
+        let targets: Vec<Target> = topics.into_iter().flat_map(targets).collect();
+        // Counted concurrently, so that the first problem is reported early.
+        let counting = async {
+            let (objects, bytes) = self.count_objects(tier, &targets).await;
+            drop(events.send(VerifyEvent::Total(objects, bytes)).await);
+            std::future::pending().await
+        };
+        let verifier = Verifier {
+            broker: self,
+            tier,
+            depth,
+            events: &events,
+            objects: 0,
+            bytes: 0,
+            verified: Verified::default(),
+        };
+        tokio::select! {
+            verified = verifier.run(&targets) => Ok(verified),
+            never = counting => never,
+        }
+    }
+
+    fn current_head(&self, key: PartitionKey) -> Option<Head> {
+        self.image().partition(key)?.tier.map(head)
+    }
+
+    /// Objects and bytes. A partition with an unreadable manifest counts as empty; the verification reports it.
+    async fn count_objects(&self, tier: &BrokerTier, targets: &[Target]) -> (u64, u64) {
+        let (mut objects, mut bytes) = (0, 0);
+        for target in targets {
+            let Some(head) = self.current_head(target.key) else {
+                continue;
+            };
+            let Ok(manifest) = tier.tier.manifest(target.key, head.number).await else {
+                continue;
+            };
+            let entries = tier.tier.entries(&manifest).await;
+            for entry in entries.into_iter().flatten() {
+                objects += 1;
+                bytes += entry.object_bytes();
+            }
+        }
+        (objects, bytes)
+    }
+}
+
+fn targets(topic: &Topic) -> impl Iterator<Item = Target> + use<> {
+    let (name, id): (Arc<str>, _) = (topic.name.as_str().into(), topic.id);
+    (0..topic.partitions.len() as u32).map(move |index| Target {
+        topic: name.clone(),
+        key: id.partition(PartitionIdx(index)),
+    })
+}
+
+impl Verifier<'_> {
+    async fn run(mut self, targets: &[Target]) -> Verified {
+        for target in targets {
+            if self.partition(target).await.is_err() {
+                break;
+            }
+        }
+        self.verified
+    }
+
+    async fn partition(&mut self, target: &Target) -> Result<(), Cancelled> {
+        // A stale head misses new objects, and may name some that were rightly deleted.
+        if self.is_stale() {
+            self.verified.unchecked += 1;
+            return Ok(());
+        }
+        let Some(head) = self.broker.current_head(target.key) else {
+            return Ok(());
+        };
+        let tier = &self.tier.tier;
+        let (entries, mut is_intact) = match tier.entries_to_verify(target.key, head).await {
+            Ok(entries) => (entries, true),
+            Err(problem) => {
+                self.report(target, problem).await?;
+                (Vec::new(), false)
+            }
+        };
+        for entry in &entries {
+            if let Some(problem) = tier.verify_entry(target.key, entry, self.depth).await {
+                if self.is_stale() {
+                    self.verified.unchecked += 1;
+                    return Ok(());
+                }
+                // Retention may have deleted it since.
+                let head = self.broker.current_head(target.key);
+                if head.is_some_and(|head| head.start < entry.end) {
+                    is_intact = false;
+                    self.report(target, problem).await?;
+                }
+            }
+            self.objects += 1;
+            self.bytes += entry.object_bytes();
+            self.send(VerifyEvent::Progress(self.objects, self.bytes))
+                .await?;
+        }
+        self.verified.partitions += 1;
+        if is_intact && self.depth == Depth::Checksum {
+            let subject = format!("{}/{}", target.topic, target.key.index);
+            self.verified.intact.push(subject);
+        }
+        Ok(())
+    }
+
+    fn is_stale(&self) -> bool {
+        let now_ms = self.broker.clock.now().monotonic_ms;
+        self.broker.session.is_over(now_ms)
+    }
+
+    async fn report(&self, target: &Target, problem: Problem) -> Result<(), Cancelled> {
+        let (broker, partition) = (self.broker, target.key.index);
+        if problem.kind != ProblemKind::Unreadable {
+            broker.metrics.tier_problems.inc();
+            let Problem { range, object, .. } = &problem;
+            let lost = Finding::lost_object(&target.topic, partition, range, object);
+            broker.findings.add(lost);
+        }
+        let leader = broker
+            .image()
+            .partition(target.key)
+            .and_then(|it| it.leader);
+        let replica = broker.registry.get(target.key);
+        let replica = replica.filter(|_| leader == Some(broker.identity.broker_id));
+        let local_start = replica.and_then(|it| Some(it.published()?.view.local_start()));
+        let event = VerifyEvent::Problem {
+            topic: target.topic.to_string(),
+            partition,
+            held_locally: local_start.is_some_and(|start| start <= problem.range.start),
+            problem,
+        };
+        self.send(event).await
+    }
+
+    async fn send(&self, event: VerifyEvent) -> Result<(), Cancelled> {
+        self.events.send(event).await.map_err(|_| Cancelled)
+    }
+}

@@ -1,0 +1,130 @@
+//! Sends one request to several brokers at once, for reports that cover the whole cluster.
+//!
+//! Peers see the broker principal, which is direct, so they report only on themselves and the request spreads no further.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use headwater_core::ids::BrokerId;
+use headwater_proto::v1;
+use tonic::{Code, Request, Response, Status};
+
+use super::Service;
+use crate::limits::{REPORT_FENCED_TIMEOUT, REPORT_TIMEOUT};
+use crate::peers::PeerChannel;
+
+/// The outcome of a fan-out, in the order of the brokers that were asked.
+pub(super) struct Responses<T> {
+    pub(super) answered: Vec<(BrokerId, T)>,
+    pub(super) unanswered: Vec<v1::UnansweredBroker>,
+}
+
+impl Service {
+    /// Every registered broker except this one, fenced or not.
+    pub(super) fn other_brokers(&self) -> Vec<BrokerId> {
+        let (image, own) = (self.broker.image(), self.broker.identity.broker_id);
+        let ids = image.brokers().map(|broker| broker.id);
+        ids.filter(|id| *id != own).collect()
+    }
+
+    /// Sends `message` to the internal listeners of `brokers`. Returns within `timeout`, usually a [`report_timeout`].
+    pub(super) async fn fan_out<M: Clone, T, F: Future<Output = Result<Response<T>, Status>>>(
+        &self,
+        brokers: impl IntoIterator<Item = BrokerId>,
+        timeout: Duration,
+        message: M,
+        call: impl Fn(PeerChannel, Request<M>) -> F,
+    ) -> Responses<T> {
+        let image = self.broker.image();
+        let forwarding = self.broker.forwarding.as_ref();
+        let mut calls = Vec::new();
+        for id in brokers {
+            let timeout = match image.broker(id).is_some_and(|broker| broker.fenced) {
+                true => timeout.min(REPORT_FENCED_TIMEOUT),
+                false => timeout,
+            };
+            let mut request = Request::new(message.clone());
+            request.set_timeout(timeout);
+            let channel = forwarding.and_then(|forwarding| forwarding.channel(id).ok());
+            let response = channel.map(|channel| call(channel, request));
+            calls.push(async move { (id, within(timeout, response).await) });
+        }
+        let (mut answered, mut unanswered) = (Vec::new(), Vec::new());
+        for (id, result) in join_all(calls).await {
+            match result {
+                Ok(response) => answered.push((id, response)),
+                Err(error) => unanswered.push(v1::UnansweredBroker {
+                    broker_id: id.0 as i32,
+                    error,
+                }),
+            }
+        }
+        Responses {
+            answered,
+            unanswered,
+        }
+    }
+}
+
+async fn within<T>(
+    timeout: Duration,
+    response: Option<impl Future<Output = Result<Response<T>, Status>>>,
+) -> Result<T, String> {
+    let response = response.ok_or("its internal address is not known")?;
+    let late = || format!("no response within {} ms", timeout.as_millis());
+    let result = tokio::time::timeout(timeout, response).await;
+    let result = result.map_err(|_| late())?;
+    result
+        .map(Response::into_inner)
+        .map_err(|status| match status.code() {
+            Code::Cancelled | Code::DeadlineExceeded => late(),
+            Code::Unimplemented => "its version does not support this request".to_owned(),
+            _ => root_cause(&status),
+        })
+}
+
+fn root_cause(status: &Status) -> String {
+    let causes = std::iter::successors(std::error::Error::source(status), |it| it.source());
+    let cause = causes.last();
+    cause.map_or_else(|| status.message().to_owned(), ToString::to_string)
+}
+
+/// Half of the caller's timeout at most, so that a silent broker yields a partial report and not a timeout.
+pub(super) fn report_timeout<T>(request: &Request<T>) -> Duration {
+    let header = request.metadata().get("grpc-timeout");
+    let timeout = header.and_then(|header| parse_timeout(header.to_str().ok()?));
+    timeout.map_or(REPORT_TIMEOUT, |timeout| REPORT_TIMEOUT.min(timeout / 2))
+}
+
+/// tonic keeps its own parser of this header private.
+fn parse_timeout(header: &str) -> Option<Duration> {
+    let (count, unit) = header.split_at_checked(header.len().checked_sub(1)?)?;
+    let unit = match unit {
+        "H" => Duration::from_secs(3600),
+        "M" => Duration::from_secs(60),
+        "S" => Duration::from_secs(1),
+        "m" => Duration::from_millis(1),
+        "u" => Duration::from_micros(1),
+        "n" => Duration::from_nanos(1),
+        _ => return None,
+    };
+    unit.checked_mul(count.parse().ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_report_waits_for_half_of_the_callers_timeout_at_most() {
+        let mut request = Request::new(());
+        assert_eq!(report_timeout(&request), REPORT_TIMEOUT);
+        request.set_timeout(Duration::from_secs(3));
+        assert_eq!(report_timeout(&request), Duration::from_millis(1500));
+        request.set_timeout(Duration::from_secs(600));
+        assert_eq!(report_timeout(&request), REPORT_TIMEOUT);
+        for malformed in ["", "S", "1x", "-1S", "99999999999H"] {
+            assert_eq!(parse_timeout(malformed), None, "{malformed}");
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Merges the findings of all brokers into one report.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::time::Duration;
+
+use headwater_core::ids::BrokerId;
+use headwater_proto::v1;
+use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
+
+use super::Service;
+use super::fan_out::Responses;
+use crate::auth::Principal;
+use crate::error::BrokerError;
+use crate::findings::{Finding, FindingReason as Reason, Severity};
+use crate::limits::REPORT_BYTES_MAX;
+
+/// Every broker derives these from its metadata, so a report takes them from one broker that is in the quorum.
+const FROM_METADATA: [Reason; 6] = [
+    Reason::QuorumLost,
+    Reason::NoLeader,
+    Reason::TooFewInSync,
+    Reason::BrokerFenced,
+    Reason::BrokerDrained,
+    Reason::ReplicasBehind,
+];
+
+impl Service {
+    pub(super) async fn health(
+        &self,
+        principal: &Principal,
+        timeout: Duration,
+    ) -> Result<v1::GetHealthResponse, BrokerError> {
+        let own = self.broker.health(principal)?;
+        let own = response(own.into_iter().map(to_wire).collect(), Vec::new());
+        let others = self.other_brokers();
+        // The operator asks each broker itself.
+        if principal.is_direct() || *principal == Principal::operator() || others.is_empty() {
+            return Ok(own);
+        }
+        let call = |channel, request| async move {
+            let client = ClusterServiceClient::new(channel);
+            let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
+            client.get_health(request).await
+        };
+        let request = v1::GetHealthRequest {};
+        let mut responses = self.fan_out(others, timeout, request, call).await;
+        let id = self.broker.identity.broker_id;
+        responses.answered.insert(0, (id, own));
+        let image = self.broker.image();
+        let name = |id| image.broker(id).map(|broker| broker.node_name.clone());
+        Ok(merge(responses, |id| name(id).unwrap_or_default()))
+    }
+}
+
+/// The first response is this broker's own.
+fn merge(
+    responses: Responses<v1::GetHealthResponse>,
+    node_name: impl Fn(BrokerId) -> String,
+) -> v1::GetHealthResponse {
+    let Responses {
+        answered,
+        unanswered,
+    } = responses;
+    let is = |finding: &v1::Finding, reason: Reason| finding.reason == reason.name();
+    let in_quorum = |health: &v1::GetHealthResponse| {
+        !health.findings.iter().any(|it| is(it, Reason::QuorumLost))
+    };
+    let own = answered[0].0;
+    let current = answered.iter().find(|(_, health)| in_quorum(health));
+    let current = current.map(|(id, _)| *id);
+    let mut findings: Vec<v1::Finding> = Vec::new();
+    let mut positions = HashMap::new();
+    for (id, health) in answered {
+        if let Some(current) = current.filter(|_| !in_quorum(&health)) {
+            let message = format!(
+                "broker {id} has lost contact with the metadata quorum, which broker {current} still reaches"
+            );
+            let isolated = Finding::new(Reason::BrokerIsolated, node_name(id), message);
+            findings.push(to_wire(isolated));
+        }
+        for finding in health.findings {
+            if !FROM_METADATA.iter().any(|reason| is(&finding, *reason)) {
+                let position = *positions.entry(finding).or_insert_with_key(|finding| {
+                    findings.push(finding.clone());
+                    findings.len() - 1
+                });
+                findings[position].brokers.push(id.0 as i32);
+            } else if id == current.unwrap_or(own) {
+                findings.push(finding);
+            }
+        }
+    }
+    for v1::UnansweredBroker { broker_id, error } in &unanswered {
+        let name = node_name(BrokerId(*broker_id as u32));
+        let message = format!("broker {broker_id} did not answer broker {own}: {error}");
+        let is_fenced = |it: &v1::Finding| is(it, Reason::BrokerFenced) && it.subject == name;
+        if !findings.iter().any(is_fenced) {
+            let unreachable = Finding::new(Reason::BrokerUnreachable, name, message);
+            findings.push(to_wire(unreachable));
+        }
+    }
+    findings.iter_mut().for_each(|it| it.brokers.sort());
+    findings.sort_by_key(|finding| Reverse(finding.severity));
+    response(findings, unanswered)
+}
+
+fn response(
+    findings: Vec<v1::Finding>,
+    unanswered: Vec<v1::UnansweredBroker>,
+) -> v1::GetHealthResponse {
+    let is_critical = |finding: &v1::Finding| finding.severity() == v1::Severity::Critical;
+    v1::GetHealthResponse {
+        healthy: !findings.iter().any(is_critical),
+        findings,
+        unanswered,
+    }
+}
+
+fn to_wire(finding: Finding) -> v1::Finding {
+    let severity = match finding.severity {
+        Severity::Info => v1::Severity::Info,
+        Severity::Warning => v1::Severity::Warning,
+        Severity::Critical => v1::Severity::Critical,
+    };
+    v1::Finding {
+        severity: severity.into(),
+        reason: finding.reason.name().to_owned(),
+        subject: finding.subject,
+        message: finding.message,
+        remedy: finding.remedy,
+        brokers: Vec::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each finding as `REASON subject [brokers]`.
+    fn merged(answered: &[(u32, &[(Reason, &str)])], silent: &[i32]) -> Vec<String> {
+        let health = |(id, findings): &(u32, &[(Reason, &str)])| {
+            let finding = |(reason, subject): &(Reason, &str)| Finding::new(*reason, *subject, "");
+            let findings = findings.iter().map(finding).map(to_wire).collect();
+            (BrokerId(*id), response(findings, Vec::new()))
+        };
+        let silent = silent.iter().map(|id| v1::UnansweredBroker {
+            broker_id: *id,
+            error: String::new(),
+        });
+        let responses = Responses {
+            answered: answered.iter().map(health).collect(),
+            unanswered: silent.collect(),
+        };
+        let findings = merge(responses, |id| format!("n{id}")).findings;
+        let show = |it: &v1::Finding| format!("{} {} {:?}", it.reason, it.subject, it.brokers);
+        findings.iter().map(show).collect()
+    }
+
+    #[test]
+    fn identical_findings_appear_once_with_their_brokers() {
+        let (held, behind) = ((Reason::TierHeld, "s3"), (Reason::ReplicasBehind, "t"));
+        let full = (Reason::StorageFull, "/data");
+        assert_eq!(
+            merged(&[(2, &[held, behind]), (1, &[held, full, behind])], &[]),
+            [
+                "STORAGE_FULL /data [1]",
+                "TIER_HELD s3 [1, 2]",
+                "REPLICAS_BEHIND t []"
+            ]
+        );
+    }
+
+    #[test]
+    fn the_metadata_of_an_isolated_broker_is_ignored() {
+        let stale = [(Reason::QuorumLost, "quorum"), (Reason::NoLeader, "t")];
+        assert_eq!(
+            merged(&[(1, &stale), (2, &[(Reason::BrokerFenced, "n1")])], &[]),
+            ["BROKER_ISOLATED n1 []", "BROKER_FENCED n1 []"]
+        );
+        assert_eq!(
+            merged(&[(1, &stale[..1]), (2, &stale[..1])], &[]),
+            ["QUORUM_LOST quorum []"]
+        );
+    }
+
+    #[test]
+    fn a_silent_broker_has_exactly_one_finding() {
+        assert_eq!(
+            merged(&[(1, &[(Reason::BrokerFenced, "n2")])], &[2, 3]),
+            ["BROKER_FENCED n2 []", "BROKER_UNREACHABLE n3 []"]
+        );
+    }
+}

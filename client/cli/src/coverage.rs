@@ -1,0 +1,126 @@
+//! The part of the cluster that a report covers.
+
+use headwater_client::Admin;
+use headwater_client::types::{GetClusterResponse, UnansweredBroker};
+use serde::Serialize;
+
+use crate::contexts::Target;
+use crate::failure::{Failure, Outcome};
+use crate::output::{Answer, Format, print};
+use crate::session::Session;
+
+/// Stands for a number that no broker reported.
+const UNKNOWN: &str = "?";
+
+/// The source of a report, and its gaps.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct Coverage {
+    /// The broker that compiled the report.
+    pub(crate) answered_by: i32,
+    /// That broker has lost contact with the quorum.
+    pub(crate) stale: bool,
+    /// That broker has peers, and its version does not report on them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) single_broker: bool,
+    unanswered: Vec<Unanswered>,
+}
+
+#[derive(Debug, Serialize)]
+struct Unanswered {
+    broker_id: i32,
+    error: String,
+}
+
+#[derive(Serialize)]
+struct Report<'a, A> {
+    #[serde(flatten)]
+    answer: &'a A,
+    #[serde(flatten)]
+    coverage: &'a Coverage,
+}
+
+impl Session {
+    /// A connection for a report: to a broker in contact with the quorum, if one can be reached.
+    pub(crate) async fn reporter(&self, doing: &str) -> Outcome<(Admin, Target, Coverage)> {
+        let (admin, target) = self.admin(doing).await?;
+        let reporter = admin.reporter().await;
+        let (admin, cluster) = reporter.map_err(|error| Failure::from_client(doing, &error))?;
+        Ok((admin, target, Coverage::of(&cluster)))
+    }
+}
+
+impl Coverage {
+    fn of(cluster: &GetClusterResponse) -> Coverage {
+        Coverage {
+            answered_by: cluster.broker_id,
+            stale: cluster.in_quorum == Some(false),
+            single_broker: cluster.in_quorum.is_none() && cluster.brokers > 1,
+            unanswered: Vec::new(),
+        }
+    }
+
+    /// For a report that any one broker can give from its metadata.
+    pub(crate) fn of_metadata(mut self) -> Coverage {
+        self.single_broker = false;
+        self
+    }
+
+    /// Records the brokers that did not answer.
+    pub(crate) fn without(mut self, brokers: Vec<UnansweredBroker>) -> Coverage {
+        let view = |UnansweredBroker { broker_id, error }| Unanswered { broker_id, error };
+        self.unanswered = brokers.into_iter().map(view).collect();
+        self
+    }
+
+    pub(crate) fn is_complete(&self) -> bool {
+        !self.stale && !self.single_broker && self.unanswered.is_empty()
+    }
+
+    /// Prints a report with its gaps: as fields of a document, below a table, or on stderr beside a list of names.
+    pub(crate) fn print(&self, session: &Session, format: Format, answer: &impl Answer) -> Outcome {
+        if format == Format::Name {
+            self.gaps().iter().for_each(|gap| session.talk.note(gap));
+        }
+        let coverage = self;
+        print(format, &Report { answer, coverage })
+    }
+
+    fn gaps(&self) -> Vec<String> {
+        let by = self.answered_by;
+        let mut gaps = Vec::new();
+        if self.stale {
+            gaps.push(format!(
+                "! broker {by} gave this report without contact to the quorum; it may be out of date"
+            ));
+        }
+        if self.single_broker {
+            gaps.push(format!(
+                "! broker {by} runs an older version and reports only on itself"
+            ));
+        }
+        for Unanswered { broker_id, error } in &self.unanswered {
+            gaps.push(format!(
+                "! broker {broker_id} did not answer broker {by}: {error}"
+            ));
+        }
+        gaps
+    }
+}
+
+impl<A: Answer> Answer for Report<'_, A> {
+    fn table(&self) -> String {
+        let mut parts = vec![self.answer.table(), self.coverage.gaps().join("\n")];
+        parts.retain(|part| !part.is_empty());
+        parts.join("\n\n")
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.answer.names()
+    }
+}
+
+/// Formats a number that may be unknown.
+pub(crate) fn show_known(value: Option<i64>, show: impl Fn(u64) -> String) -> String {
+    let value = value.and_then(|value| u64::try_from(value).ok());
+    value.map_or_else(|| UNKNOWN.to_owned(), show)
+}
