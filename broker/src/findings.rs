@@ -5,10 +5,14 @@ mod reason;
 use std::ops::Range;
 use std::sync::Arc;
 
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{Image, Partition};
 use headwater_record::Offset;
 use parking_lot::Mutex;
 
 pub use reason::FindingReason;
+
+const TOPICS_NAMED_MAX: usize = 8;
 
 /// How bad a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,6 +61,34 @@ impl Finding {
         Finding {
             remedy: remedy.into(),
             ..self
+        }
+    }
+
+    /// Rewords a finding about lost writes for a cluster, where only partitions without another replica have lost records.
+    pub fn in_cluster(self, image: &Image, own: BrokerId, cause: &str) -> Finding {
+        if image.brokers().count() < 2 {
+            return self;
+        }
+        let is_only_copy = |partition: &Partition| partition.replicas == [own];
+        let topics = image
+            .all_topics()
+            .filter(|it| it.partitions.iter().any(is_only_copy));
+        let names: Vec<_> = topics
+            .map(|it| it.name.as_str())
+            .take(TOPICS_NAMED_MAX)
+            .collect();
+        match names.is_empty() {
+            true => Finding {
+                severity: Severity::Warning,
+                message: format!("{cause}; its replicas are catching up from other brokers"),
+                remedy: "keep the other brokers running; this finding clears once its replicas are in sync".to_owned(),
+                ..self
+            },
+            false => Finding {
+                message: format!("{cause}; records may be lost in partitions without another replica, as in {}", names.join(", ")),
+                remedy: "produce the missing records again, and raise the replication factor; a restart clears this finding".to_owned(),
+                ..self
+            },
         }
     }
 

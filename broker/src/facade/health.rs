@@ -1,13 +1,14 @@
 //! What is wrong, why, and what to do.
 
 mod cluster;
+mod resolve;
 
 use std::time::Duration;
 
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{CleanupPolicy, Topic};
 use headwater_settings::show_size;
-use headwater_tier::Failure;
+use headwater_tier::Damage;
 
 use super::Broker;
 use super::room::{self, TierRoom};
@@ -31,6 +32,7 @@ impl Broker {
 
     /// The same for the broker itself.
     pub fn all_findings(&self) -> Vec<Finding> {
+        self.findings.resolve(|finding| self.is_resolved(finding));
         let mut findings = self.findings.list();
         let data_dir = self.settings.data_dir.display().to_string();
         if let Some(reason) = self.storage.failure().borrow().clone() {
@@ -172,18 +174,32 @@ impl Broker {
             );
             findings.push(of_tier(Reason::TierBacklog, message));
         }
-        // What ails the store is said above, once for all.
-        let of_its_own =
-            |why: &Failure| !why.of_store && facts.fenced_by.is_none() && !facts.superseded;
+        // Other failures pass, or show as TIER_UNAVAILABLE or TIER_BACKLOG.
         let image = self.image();
-        for (key, why) in facts.blocked.iter().filter(|(_, why)| of_its_own(why)) {
+        for (key, why) in &facts.blocked {
+            let has_copies = image.partition(*key).is_some_and(|it| it.isr.len() > 1);
+            let remedy = match why.damage {
+                None => continue,
+                Some(Damage::Object) => {
+                    "run `headwater tier verify`, and restore the objects that it names"
+                }
+                Some(Damage::Segment) if has_copies => {
+                    "check the disk; run `headwater broker drain` on this broker, so that another replica uploads"
+                }
+                Some(Damage::Segment) => {
+                    "check the disk; if the segment is damaged, save its readable records, then run `headwater topic delete-records` up to its end"
+                }
+            };
             let topic = image.topic_by_id(TopicId(key.topic));
             let name = topic.map_or_else(|| key.topic.to_string(), |topic| topic.name.to_string());
-            findings.push(Finding::new(
-                Reason::TierUploadBlocked,
-                format!("{name}/{}", key.index),
-                format!("uploads of this partition are blocked: {}", why.reason),
-            ));
+            findings.push(
+                Finding::new(
+                    Reason::TierUploadBlocked,
+                    format!("{name}/{}", key.index),
+                    format!("uploads of this partition are blocked: {}", why.reason),
+                )
+                .with_remedy(remedy),
+            );
         }
         findings
     }

@@ -31,7 +31,8 @@ pub(super) fn remedy(tier: Option<TierRoom>) -> String {
 mod tests {
     use super::*;
 
-    const REMEDY: &str = "delete records or topics, shorten retention, or grow the volume";
+    const REMEDY: &str =
+        "grow the volume; otherwise shorten retention, or delete records or topics";
 
     fn check(tier: Option<TierRoom>, words: &[&str]) {
         let remedy = remedy(tier);

@@ -43,7 +43,7 @@ findings! {
         "check the disk and the kernel log, then restart the broker";
     StorageFull "STORAGE_FULL" Critical,
         "Free space is below the low water mark. Produce is refused.",
-        "delete records or topics, shorten retention, or grow the volume";
+        "grow the volume; otherwise shorten retention, or delete records or topics";
     PartitionOffline "PARTITION_OFFLINE" Critical,
         "The log of a partition could not be opened.",
         "repair or restore the named file, then restart the broker";
@@ -84,14 +84,14 @@ findings! {
         "Acknowledged records may be missing after a crash.",
         "use durability `fsync` to prevent this";
     JournalDamaged "JOURNAL_DAMAGED" Critical,
-        "Journal frames are unreadable. Acknowledged records in them may be lost.",
+        "Journal frames are unreadable. Partitions without another replica may lack records. If there are none, it is a warning until the replicas are in sync.",
         "check the disk; `headwater topic describe` lists damaged partitions";
     StorageRolledBack "STORAGE_ROLLED_BACK" Critical,
-        "The data directory is an old copy. Newer records are missing.",
+        "The data directory is an old copy. Partitions without another replica lack newer records. If there are none, it is a warning until the replicas are in sync.",
         "restore the newest copy; never run two copies of one directory";
     SyncMarksMissing "SYNC_MARKS_MISSING" Warning,
         "The directory `marks` was gone. Each log counts as synced to its end.",
-        "find out who removed it; if a copy exists, stop the broker and restore all of the data directory";
+        "find out who removed it; an older copy of the data directory would lack newer records";
     SyncMarkLost "SYNC_MARK_LOST" Warning,
         "Both sync marks of a partition were damaged. The whole log counts as synced.",
         "check the disk";
@@ -100,7 +100,7 @@ findings! {
         "check the disk";
     LogStartLost "LOG_START_LOST" Warning,
         "The recorded log start of a partition could not be read. Deleted records may show again.",
-        "check the disk, then delete the records again";
+        "check the disk; repeat an earlier `headwater topic delete-records` only if its records show again";
     LogCut "LOG_CUT" Info,
         "An incomplete, unacknowledged batch was truncated from a log.",
         "none; expected after a crash or power loss";
@@ -133,7 +133,7 @@ findings! {
         "check the store; if it is healthy, raise tier.upload_concurrency";
     TierUploadBlocked "TIER_UPLOAD_BLOCKED" Critical,
         "One partition cannot be uploaded.",
-        "for a damaged segment, save its readable records and run `headwater topic delete-records` up to its end; for a damaged object, restore it";
+        "restore a damaged object; for a damaged segment, let another replica lead. Only without one, save its readable records and run `headwater topic delete-records`";
     TierObjectLost "TIER_OBJECT_LOST" Critical,
         "An object of the tier is missing or altered. Its records cannot be read.",
         "restore the object from a bucket version or a backup, then run `headwater tier verify`";

@@ -31,6 +31,8 @@ pub(super) struct Look {
 /// A partition over one window.
 struct Course {
     offset_before: Offset,
+    /// A member has read it since the window began. False if it was first seen later.
+    is_read_throughout: bool,
     lag_least: u64,
     lag_most: u64,
     /// Of the window before.
@@ -66,8 +68,12 @@ impl Windows {
                 .partitions
                 .retain(|partition, _| look.places.contains_key(partition));
             for (partition, place) in &look.places {
-                let begin = || Course::begin(place, None);
+                let begin = || Course {
+                    is_read_throughout: self.ends_at_ms == 0,
+                    ..Course::begin(place, None)
+                };
                 let course = group.partitions.entry(*partition).or_insert_with(begin);
+                course.is_read_throughout &= place.is_read;
                 course.lag_least = course.lag_least.min(place.lag);
                 course.lag_most = course.lag_most.max(place.lag);
             }
@@ -102,6 +108,7 @@ impl Course {
     fn begin(place: &Place, lag_most_before: Option<u64>) -> Course {
         Course {
             offset_before: place.offset,
+            is_read_throughout: place.is_read,
             // That of this moment belongs to the window before.
             lag_least: u64::MAX,
             lag_most: place.lag,
@@ -127,7 +134,7 @@ impl Group {
             courses.filter_map(|(partition, course)| Some((look.places.get(partition)?, course)));
         let mut worst: Option<(FindingReason, &Place)> = None;
         for (place, course) in courses {
-            let waits = course.lag_least > 0 && place.is_read;
+            let waits = course.lag_least > 0 && course.is_read_throughout;
             let reason = match course.lag_most_before {
                 _ if waits && place.offset == course.offset_before => FindingReason::GroupStuck,
                 Some(before) if waits && course.lag_least > before => FindingReason::GroupLagGrows,
@@ -195,6 +202,26 @@ mod tests {
             }
         }
         found
+    }
+
+    #[test]
+    fn a_group_first_seen_at_the_end_of_a_window_is_not_stuck() {
+        let mut windows = Windows::default();
+        windows.look(MINUTE_MS, &BTreeMap::new());
+        let place = Place {
+            name: "shop/orders/0".to_owned(),
+            is_read: true,
+            offset: Offset::new(7),
+            lag: 1,
+        };
+        let partition = TopicId(Uuid::nil()).partition(PartitionIdx(0));
+        let look = Look {
+            epoch: GroupEpoch(1),
+            places: BTreeMap::from([(partition, place)]),
+        };
+        let looks = BTreeMap::from([(GroupKey::new("shop", "billing").unwrap(), look)]);
+        assert_eq!(windows.look(6 * MINUTE_MS, &looks), Some(Vec::new()));
+        assert_eq!(windows.look(11 * MINUTE_MS, &looks).unwrap().len(), 1);
     }
 
     #[test]

@@ -43,7 +43,10 @@ impl FindingMetrics {
                     Severity::Critical => "critical",
                 },
             };
-            let found = findings.iter().filter(|finding| finding.reason == reason);
+            // A downgraded finding must not fire the alerts of its reason's severity.
+            let found = findings
+                .iter()
+                .filter(|it| it.reason == reason && it.severity >= reason.severity());
             self.by_reason
                 .get_or_create(&labels)
                 .set(found.count() as i64);

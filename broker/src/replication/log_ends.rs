@@ -1,6 +1,7 @@
 //! Tells the metadata how far logs reach, where every replica may have lost records in a power cut: the one that has most
 //! leads.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_core::ids::TopicId;
@@ -17,10 +18,24 @@ use crate::limits::LOG_ENDS_RETRY;
 pub async fn run(broker: Arc<Broker>) {
     let own = broker.identity.broker_id;
     let mut topology = broker.metadata.watch_topology();
+    // Partitions that were asked for their log end and have no leader yet, with their loss epoch at that time.
+    let mut electing = BTreeMap::new();
     loop {
         topology.mark_unchanged();
         let image = broker.image();
         let awaited: Vec<_> = image.awaited_log_ends(own).collect();
+        for key in &awaited {
+            if let Some(partition) = image.partition(*key) {
+                electing.entry(*key).or_insert(partition.loss_epoch);
+            }
+        }
+        electing.retain(|key, before| match image.partition(*key) {
+            Some(partition) if partition.loss_epoch > *before => {
+                add_finding(&broker, &image, *key);
+                false
+            }
+            partition => partition.is_some_and(|it| it.leader.is_none()),
+        });
         let mut all_told = true;
         for keys in awaited.chunks(LOG_ENDS_PER_COMMAND_MAX) {
             all_told &= tell(&broker, &image, keys).await;
@@ -58,10 +73,7 @@ async fn tell(broker: &Broker, image: &Image, keys: &[PartitionKey]) -> bool {
         ends,
     });
     match broker.metadata.propose(told).await {
-        Ok(_) => {
-            keys.iter().for_each(|key| add_finding(broker, image, *key));
-            true
-        }
+        Ok(_) => true,
         Err(error) => {
             tracing::warn!(%error, "cannot report log end offsets; retrying");
             false
@@ -74,7 +86,7 @@ fn add_finding(broker: &Broker, image: &Image, key: PartitionKey) {
         broker.findings.add(Finding::new(
             FindingReason::DataLossPossible,
             format!("{}/{}", topic.name, key.index),
-            "all in-sync replicas lost power, and the longest log now leads; recently \
+            "every in-sync replica may have lost writes, and one of them now leads; recently \
              acknowledged records may be missing",
         ));
     }

@@ -9,8 +9,8 @@ use std::sync::{Arc, Weak};
 use std::time::Instant;
 
 use anyhow::Context as _;
-use headwater_core::ids::{IncarnationId, TopicId};
-use headwater_core::metadata::{Command, Identity, TIER_LEVEL};
+use headwater_core::ids::{BrokerId, IncarnationId, TopicId};
+use headwater_core::metadata::{Command, Identity, Image, TIER_LEVEL};
 use headwater_log::{
     Disk, DiskGuard, FileCache, Journal, JournalLimits, JournalReport, LogEnv, MarkStore,
     TopicFate, Trash, is_full, quarantined,
@@ -81,6 +81,7 @@ fn open_journal(
     marks: &MarkStore,
     guard: &mut DiskGuard,
     findings: &Findings,
+    (image, own): (&Image, BrokerId),
 ) -> anyhow::Result<Arc<Journal>> {
     let shards = settings.storage.shards;
     let share = disk.space()?.total_bytes / JOURNAL_DISK_SHARE / shards as u64;
@@ -119,7 +120,7 @@ fn open_journal(
                  offsets are reused",
                 frames + frames_lost
             ),
-        ));
+        ).in_cluster(image, own, "frames of the journal cannot be read"));
     }
     Ok(Arc::new(journal))
 }
@@ -209,7 +210,14 @@ fn open_all(
         ));
     }
     let files = Arc::new(FileCache::new(settings.storage.open_files_max));
-    let journal = open_journal(settings, &disk, &marks, &mut guard, &findings)?;
+    let journal = open_journal(
+        settings,
+        &disk,
+        &marks,
+        &mut guard,
+        &findings,
+        (&image, broker_id),
+    )?;
     let log = LogEnv {
         disk: disk.clone(),
         marks: marks.clone(),

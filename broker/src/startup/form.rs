@@ -206,7 +206,7 @@ pub(super) fn register(
             settings.data_dir.display().to_string(),
             "the data directory is an old copy of itself; records acknowledged after the copy was \
              made are missing",
-        ));
+        ).in_cluster(&metadata.image(), registered.broker, "the data directory is an old copy of itself"));
     }
     identity.registered(incarnation)?;
     Ok(registered.broker)

@@ -35,7 +35,7 @@ pub use hold::Hold;
 pub use manifest::{Entry, Head, Manifest, PageRef, decode_page};
 pub use members::{Members, Owner};
 pub use object::{Footer, IndexPlace};
-pub use partition::{Action, Failure, LogState, Partition, Policy, Proposal};
+pub use partition::{Action, Damage, Failure, LogState, Partition, Policy, Proposal};
 pub use retain::{RetainJob, Retention};
 pub use store::{Listed, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 pub use sweep::{SweepJob, SweepReport};

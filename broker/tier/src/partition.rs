@@ -100,8 +100,17 @@ struct Upload {
 pub struct Failure {
     /// For people.
     pub reason: String,
-    /// The store did not do as asked, which is the same for all partitions.
-    pub of_store: bool,
+    /// `None` if a retry may succeed, as after an election or an outage of the store.
+    pub damage: Option<Damage>,
+}
+
+/// The damage that blocks a partition's uploads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Damage {
+    /// A local segment cannot be read.
+    Segment,
+    /// An object is missing or altered.
+    Object,
 }
 
 /// One partition under one leadership. Another leadership begins with another one of these.
@@ -463,7 +472,7 @@ impl Partition {
                 });
                 let failure = Failure {
                     reason: reason.to_owned(),
-                    of_store: false,
+                    damage: None,
                 };
                 self.back_off(failure, now, jitter);
             }
@@ -520,7 +529,13 @@ impl Partition {
         self.fenced |= matches!(error, TierError::Fenced { .. } | TierError::Superseded);
         let failure = Failure {
             reason: error.to_string(),
-            of_store: matches!(error, TierError::Store(_)),
+            damage: match error {
+                TierError::Local(_) => Some(Damage::Segment),
+                TierError::DataLoss { .. }
+                | TierError::Damaged { .. }
+                | TierError::Unverified { .. } => Some(Damage::Object),
+                _ => None,
+            },
         };
         self.back_off(failure, now, jitter);
     }

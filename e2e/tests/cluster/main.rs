@@ -13,6 +13,7 @@ mod lost_disk;
 mod quorum;
 mod recovery;
 mod replicas;
+mod reports;
 mod stage;
 mod tier_owners;
 mod topic_defaults;

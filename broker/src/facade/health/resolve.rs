@@ -1,0 +1,33 @@
+//! Recognises stored findings whose cause is gone.
+
+use headwater_core::metadata::Image;
+use headwater_core::names::TopicName;
+
+use super::Broker;
+use crate::findings::{Finding, FindingReason as Reason, Severity};
+
+impl Broker {
+    pub(super) fn is_resolved(&self, finding: &Finding) -> bool {
+        let (image, own) = (self.image(), self.identity.broker_id);
+        match finding.reason {
+            // Critical if some partition had no other copy.
+            Reason::StorageRolledBack | Reason::JournalDamaged
+                if finding.severity < Severity::Critical =>
+            {
+                let mut partitions = image.all_partitions();
+                partitions.all(|(_, it)| !it.replicas.contains(&own) || it.isr.contains(&own))
+            }
+            Reason::DataLoss | Reason::TierObjectLost | Reason::PartitionOffline => {
+                is_deleted(&image, &finding.subject)
+            }
+            _ => false,
+        }
+    }
+}
+
+/// The subject is `namespace/topic/partition`. Internal topics do not parse, and are never deleted.
+fn is_deleted(image: &Image, subject: &str) -> bool {
+    let topic = subject.rsplit_once('/');
+    let topic = topic.and_then(|(topic, _)| TopicName::parse(topic, "").ok());
+    topic.is_some_and(|topic| image.topic(&topic).is_none())
+}

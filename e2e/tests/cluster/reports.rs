@@ -1,0 +1,61 @@
+//! Reports cover all brokers, whichever one is asked.
+
+use std::time::{Duration, Instant};
+
+use headwater_e2e::{BrokerOptions, everything, headwater, start_cluster};
+
+/// Repeats a command until its output contains `expected`. Returns whether it succeeded then.
+fn shows(endpoint: &str, line: &str, expected: &str) -> bool {
+    let deadline = Instant::now() + Duration::from_secs(40);
+    loop {
+        let output = headwater(endpoint, &line.split(' ').collect::<Vec<_>>());
+        if String::from_utf8_lossy(&output.stdout).contains(expected) {
+            return output.status.success();
+        }
+        assert!(Instant::now() < deadline, "no {expected:?} in {output:?}");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+#[test]
+fn one_broker_reports_on_all_and_names_those_that_are_down() {
+    if !everything("") {
+        return;
+    }
+    let tier = tempfile::tempdir().unwrap();
+    let options = BrokerOptions {
+        settings: vec![
+            format!("tier.url=fs://{}", tier.path().display()),
+            "tier.commit_interval=250ms".to_owned(),
+            "topics.segment_bytes=1048576".to_owned(),
+        ],
+        ..BrokerOptions::default()
+    };
+    let (mut brokers, _secret) = start_cluster(vec![options; 3]);
+    let first = brokers[0].endpoint();
+    let shows = |line, expected| shows(&first, line, expected);
+    assert!(shows("cluster health", "✓ healthy"));
+    assert!(shows(
+        "topic create t --partitions 3 --replication-factor 1",
+        ""
+    ));
+    assert!(shows(
+        "perf produce --topic t --record-size 16KiB --count 600 --warm-up 0s",
+        ""
+    ));
+    assert!(shows("tier verify --quick", "of 3 partitions"));
+    for partition in ["default/t/0", "default/t/1", "default/t/2"] {
+        assert!(shows("tier status", partition));
+    }
+
+    brokers[2].kill();
+    assert!(!shows("cluster health", "NO_LEADER"));
+    shows("cluster health", "broker 3 did not answer");
+    shows("topic describe t -o json", "\"high_watermark\": null");
+    shows("tier status", "to upload     ?");
+    assert!(shows("tier verify", "of 3 partitions"));
+
+    brokers[1].kill();
+    assert!(!shows("tier verify", "partitions not checked: 3"));
+    shows("topic list", "without contact to the quorum");
+}
