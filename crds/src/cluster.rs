@@ -79,7 +79,7 @@ pub struct ClusterSpec {
 
     /// How long a broker waits for a volume that was bound to a deleted node, in seconds. Then its
     /// claim is deleted and a new broker takes its place, unless it has the last copy of a partition.
-    /// Unset: 900.
+    /// A volume that is bound to a zone is never given up. Unset: 900.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub replace_after_seconds: Option<i64>,
@@ -143,6 +143,13 @@ pub struct ClusterSpec {
 
 fn one() -> i32 {
     1
+}
+
+impl Cluster {
+    /// The spec that the operator accepted last.
+    pub fn last_valid_spec(&self) -> Option<ClusterSpec> {
+        serde_json::from_str(self.status.as_ref()?.last_valid_spec.as_ref()?).ok()
+    }
 }
 
 impl ClusterSpec {
@@ -357,8 +364,15 @@ pub struct ClusterStatus {
     /// rebalances once when these change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub balanced_over: Option<String>,
-    /// What the brokers find wrong and needs somebody, the worst first, 16 at most. The texts are as
-    /// they were when it was found.
+    /// The last valid spec, as JSON. It stays in force while a newer one is rejected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_valid_spec: Option<String>,
+    /// The generation whose configuration a broker rejected. It is not applied later, when no
+    /// broker runs to check it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejected_generation: Option<i64>,
+    /// Up to 16 findings of the brokers, the worst first, with their texts as first reported. One
+    /// more follows if most brokers share a node or a zone.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub findings: Vec<Finding>,
@@ -378,6 +392,18 @@ pub struct Finding {
     pub message: String,
     /// What to do.
     pub remedy: String,
+}
+
+impl Finding {
+    /// Reason of the operator's finding that most brokers share a node.
+    pub const MAJORITY_ON_ONE_NODE: &str = "MAJORITY_ON_ONE_NODE";
+    /// Reason of the operator's finding that most brokers share one of several zones.
+    pub const MAJORITY_IN_ONE_ZONE: &str = "MAJORITY_IN_ONE_ZONE";
+
+    /// Whether the operator raised it. Brokers do not know their nodes.
+    pub fn is_about_placement(&self) -> bool {
+        [Finding::MAJORITY_ON_ONE_NODE, Finding::MAJORITY_IN_ONE_ZONE].contains(&&*self.reason)
+    }
 }
 
 /// How bad a finding is.

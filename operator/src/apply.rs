@@ -45,6 +45,21 @@ pub(crate) async fn ensure<K>(client: &Client, owner: &K, child: &Value) -> kube
 where
     K: Resource<DynamicType = ()>,
 {
+    write(client, owner, child, false).await
+}
+
+/// Fails as [`ensure`] would, and stores nothing.
+pub(crate) async fn dry_run<K>(client: &Client, owner: &K, child: &Value) -> kube::Result<()>
+where
+    K: Resource<DynamicType = ()>,
+{
+    write(client, owner, child, true).await.map(drop)
+}
+
+async fn write<K>(client: &Client, owner: &K, child: &Value, dry_run: bool) -> kube::Result<Ensured>
+where
+    K: Resource<DynamicType = ()>,
+{
     let mut child = child.clone();
     let digest = format!("{:x}", Sha256::digest(child.to_string()));
     child["metadata"]["annotations"][APPLIED_ANNOTATION] = json!(digest);
@@ -62,6 +77,7 @@ where
         }
     }
     let parameters = PatchParams {
+        dry_run,
         field_validation: Some(ValidationDirective::Strict),
         ..PatchParams::apply(FIELD_MANAGER).force()
     };

@@ -16,6 +16,9 @@ use crate::metrics::Metrics;
 /// A request: method, path and body.
 pub(crate) type Asked = (String, String, Value);
 
+/// Stands for the method of a write that must not be stored.
+pub(crate) const DRY_RUN: &str = "DRY-RUN";
+
 /// What was asked so far.
 #[derive(Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<Asked>>>);
@@ -84,7 +87,15 @@ where
             let (head, body) = request.into_parts();
             let bytes = body.collect_bytes().await.unwrap_or_default();
             let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
-            let answering = answer((head.method.to_string(), head.uri.path().to_owned(), body));
+            let method = match head
+                .uri
+                .query()
+                .is_some_and(|query| query.contains("dryRun"))
+            {
+                true => DRY_RUN.to_owned(),
+                false => head.method.to_string(),
+            };
+            let answering = answer((method, head.uri.path().to_owned(), body));
             let (status, answer) = answering.await;
             let body = Body::from(answer.to_string().into_bytes());
             Ok::<_, Infallible>(Response::builder().status(status).body(body).unwrap())
@@ -119,16 +130,18 @@ pub(crate) fn unasked<T: Send + 'static>() -> Answer<T> {
 /// A context on such a server.
 pub(crate) fn context(objects: Vec<(String, Value)>) -> (Arc<Context>, Log) {
     let (client, log) = server(objects);
+    (context_on(client), log)
+}
+
+/// A context with this client.
+pub(crate) fn context_on(client: kube::Client) -> Arc<Context> {
     let settings = Settings {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["headwater".to_owned()],
         default_image: "docker.io/headwater/headwater:0.1.0".to_owned(),
     };
     let brokers = Arc::new(Tonic::default());
-    (
-        Context::new(client, settings, brokers, Metrics::default()),
-        log,
-    )
+    Context::new(client, settings, brokers, Metrics::default())
 }
 
 /// A Cluster `demo` that is being deleted, with policy `Delete` and its finalizer.

@@ -23,9 +23,13 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
-  # The zone of a broker's node, and whether that node was deleted.
+  # The zone of a broker's node, whether that node was deleted, and whether there are other zones.
   - apiGroups: [""]
     resources: [nodes]
+    verbs: [get, list]
+  # Whether the volume of a deleted node was bound to that node or to its zone.
+  - apiGroups: [""]
+    resources: [persistentvolumes]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -6,4 +6,6 @@ mod api_outage;
 mod growth;
 mod lost_node;
 mod many_topics;
+mod rejected_edit;
+mod spread;
 mod upgrade;

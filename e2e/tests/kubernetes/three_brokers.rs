@@ -1,5 +1,6 @@
 //! The life of a cluster of three brokers, under one load through one forwarded port.
 
+use std::collections::BTreeSet;
 use std::process::Command;
 
 use headwater_client::Client;
@@ -33,6 +34,7 @@ async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volu
         (effective.replication_factor, effective.min_in_sync_replicas),
         (3, 2)
     );
+    a_shared_node_is_reported(&three).await;
     kafka_round_trip(&kube).await;
 
     let forward = kube.forward("three").await;
@@ -56,6 +58,15 @@ async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volu
     );
     report_has_each_broker_and_no_secret(&kube).await;
     three.discard().await;
+}
+
+async fn a_shared_node_is_reported(three: &Several<'_>) {
+    let brokers = three.brokers().await;
+    let nodes: BTreeSet<_> = brokers.iter().map(|broker| &broker.node).collect();
+    let home = tempfile::tempdir().unwrap();
+    let status = headwater(home.path(), &["k8s", "status", "three", "-n", NAMESPACE]).stdout();
+    let is_reported = status.contains("MAJORITY_ON_ONE_NODE");
+    assert_eq!(is_reported, nodes.len() < 3, "{status}");
 }
 
 /// An unmodified Kafka client writes to all leaders through one port, and reads as a group.

@@ -5,9 +5,8 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::api::{Api, DeleteParams};
 
 use super::dereference::Found;
-use super::disk::{self, Disk};
 use super::validate::ValidCluster;
-use super::{Error, build, claims};
+use super::{Error, build, claims, disk};
 use crate::apply::{self, Ensured};
 use crate::context::Context;
 
@@ -17,7 +16,7 @@ pub(super) async fn ensure_all(
     cluster: &Cluster,
     valid: &ValidCluster,
     found: &Found,
-    disk: &Disk,
+    claim_size: &str,
 ) -> Result<Result<StatefulSet, Verdict>, Error> {
     for child in build::around_the_pod(cluster, valid)? {
         if let Err(verdict) = ensure(context, cluster, &child).await? {
@@ -29,11 +28,7 @@ pub(super) async fn ensure_all(
         message: "the StatefulSet is replaced for the changed storage; the pods go on".to_owned(),
     };
     if let Some(set) = &found.stateful_set
-        && claims::is_another_template(
-            set,
-            &disk.template,
-            cluster.spec.storage.class_name.as_deref(),
-        )
+        && claims::is_another_template(set, claim_size, cluster.spec.storage.class_name.as_deref())
         && apply::whose(set, cluster) == apply::Whose::Ours
     {
         let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &valid.namespace);
@@ -47,7 +42,7 @@ pub(super) async fn ensure_all(
         }
         return Ok(Err(replacing));
     }
-    let set = build::stateful_set(cluster, valid, &disk.template);
+    let set = build::stateful_set(cluster, valid, claim_size);
     Ok(
         match ensure(context, cluster, &serde_json::to_value(set)?).await? {
             Ok(object) => Ok(object.try_parse().map_err(|error| {

@@ -8,9 +8,8 @@ use super::dereference::{Found, InternalSecret};
 use super::outcome::{Outcome, Pinned};
 use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
-use super::{Error, build, children, disk, disruption, fields, form, members, observe, scale};
-use crate::apply;
-use crate::brokers::BrokerError;
+use super::{Error, admission, children, claims, disk, disruption, form, members, observe, scale};
+use crate::apply::{self, Whose};
 use crate::context::Context;
 
 /// Brings the children to what the resource asks, and says how far they are.
@@ -37,20 +36,64 @@ async fn apply_spec(context: &Context, cluster: &Cluster, found: &Found) -> Resu
         return Ok(Outcome::of(validate::paused()));
     }
     let disk = disk::resize(context, cluster, found).await?;
-    let valid = match validate::validate(cluster, found, &context.settings) {
-        Ok(valid) => valid,
-        Err(verdict) => return Ok(Outcome::of(disk.judge(verdict))),
+    let outcome = match admission::admit(context, cluster, found).await {
+        Ok(valid) => Outcome {
+            valid_spec: Some(serde_json::to_string(&cluster.spec)?),
+            ..enforce(context, cluster, valid, found, &disk.template).await?
+        },
+        Err(rejection) => Outcome {
+            is_configuration_rejected: rejection.reason() == Reason::InvalidConfiguration,
+            ..keep_last_valid(context, cluster, found, rejection).await?
+        },
     };
-    if let Some(verdict) = refused_configuration(context, cluster, &valid, found).await {
-        return Ok(Outcome::of(disk.judge(verdict)));
-    }
+    Ok(Outcome {
+        verdict: disk.judge(outcome.verdict),
+        ..outcome
+    })
+}
+
+/// Reconciles the last valid spec in place of a rejected one.
+async fn keep_last_valid(
+    context: &Context,
+    cluster: &Cluster,
+    found: &Found,
+    rejection: Verdict,
+) -> Result<Outcome, Error> {
+    let set = found.stateful_set.as_ref();
+    let mut kept = cluster.clone();
+    let Some(spec) = cluster.last_valid_spec() else {
+        // The status was lost, or an older operator wrote it. Every pod that exists is wanted.
+        kept.spec.replicas = set.and_then(|set| set.spec.as_ref()?.replicas).unwrap_or(1);
+        return operate_unchanged(context, &kept, found, rejection).await;
+    };
+    kept.spec = spec;
+    let Ok(valid) = validate::validate_spec(&kept, found, &context.settings) else {
+        return operate_unchanged(context, &kept, found, rejection).await;
+    };
+    let claim_size = set.and_then(claims::template_size);
+    let claim_size = claim_size.unwrap_or(&kept.spec.storage.size.0);
+    let outcome = enforce(context, &kept, valid, found, claim_size).await?;
+    Ok(outcome.despite(rejection))
+}
+
+/// Writes the children of a valid spec, and operates their brokers.
+async fn enforce(
+    context: &Context,
+    cluster: &Cluster,
+    valid: ValidCluster,
+    found: &Found,
+    claim_size: &str,
+) -> Result<Outcome, Error> {
     let secret = match &found.secret {
         Some(secret) => secret.clone(),
         None => form::create_secret(context, &valid).await?,
     };
     scale::release_claims(context, cluster, found).await?;
-    let set = match children::ensure_all(context, cluster, &valid, found, &disk).await? {
+    let set = match children::ensure_all(context, cluster, &valid, found, claim_size).await? {
         Ok(set) => set,
+        Err(taken @ Verdict::Stalled { .. }) => {
+            return operate_unchanged(context, cluster, found, taken).await;
+        }
         Err(verdict) => return Ok(Outcome::of(verdict)),
     };
     let outcome = operate(context, cluster, &set, &secret, found).await?;
@@ -59,9 +102,26 @@ async fn apply_spec(context: &Context, cluster: &Cluster, found: &Found) -> Resu
             image: valid.image,
             version: valid.version,
         }),
-        verdict: disk.judge(outcome.verdict),
         ..outcome
     })
+}
+
+/// Operates the brokers of the existing StatefulSet, while no child can be written.
+async fn operate_unchanged(
+    context: &Context,
+    cluster: &Cluster,
+    found: &Found,
+    blocked: Verdict,
+) -> Result<Outcome, Error> {
+    let set = found.stateful_set.as_ref();
+    let set = set.filter(|set| apply::whose(*set, cluster) == Whose::Ours);
+    let secret = found.secret.as_ref().filter(|secret| secret.is_usable());
+    let Some((set, secret)) = set.zip(secret) else {
+        return Ok(Outcome::of(blocked));
+    };
+    scale::release_claims(context, cluster, found).await?;
+    let outcome = operate(context, cluster, set, secret, found).await?;
+    Ok(outcome.despite(blocked))
 }
 
 /// Makes one cluster of the pods, and keeps them up to date.
@@ -144,49 +204,4 @@ fn serves(found: &Found) -> Verdict {
     Verdict::Ready {
         message: format!("{brokers}, version {version}, cluster {id}"),
     }
-}
-
-/// Asks a broker that answers whether it would start with a configuration that is new to it.
-async fn refused_configuration(
-    context: &Context,
-    cluster: &Cluster,
-    valid: &ValidCluster,
-    found: &Found,
-) -> Option<Verdict> {
-    let set = found.stateful_set.as_ref()?;
-    let same_file = build::configuration_of(set) == Some(&build::digest(&valid.configuration));
-    let memory = build::memory_of(set).zip(valid.limits.get("memory"));
-    if same_file && memory.is_some_and(|(is, shall)| apply::is_same_amount(is, shall)) {
-        return None;
-    }
-    let endpoint = found
-        .slots
-        .iter()
-        .find(|slot| slot.broker.is_some())?
-        .endpoint
-        .as_ref()?;
-    let checked = context
-        .brokers
-        .check_configuration(endpoint, valid.configuration_with_memory());
-    let problems = match checked.await {
-        Ok(problems) => problems,
-        Err(BrokerError::Unreachable(why)) => {
-            let reason = Reason::BrokerNotReady;
-            let message =
-                format!("waits for the broker to say whether it would start so changed: {why}");
-            return Some(Verdict::Reconciling { reason, message });
-        }
-        // One that cannot tell, as it is older than the question, does not hold up a change.
-        Err(_) => return None,
-    };
-    if problems.is_empty() {
-        return None;
-    }
-    Some(Verdict::Stalled {
-        reason: Reason::InvalidConfiguration,
-        message: format!(
-            "the broker would not start with this configuration, so nothing was changed: {}",
-            fields::of_settings(&problems.join("; "), &cluster.spec.config)
-        ),
-    })
 }

@@ -8,12 +8,13 @@ use headwater_core::metadata::OPERATOR_LEVEL;
 use headwater_crds::{Cluster, ClusterStatus, Finding, internal_secret_name};
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{self, PersistentVolumeClaim, Pod, Secret};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt as _;
-use kube::api::{Api, ApiResource, DynamicObject, ListParams};
+use kube::api::{Api, ListParams};
 
 use super::slot::{Node, Slot};
-use super::{build, findings};
+use super::volume::{self, Stranded};
+use super::{build, findings, placement};
 use crate::brokers::{BrokerEndpoint, BrokerError};
 use crate::context::Context;
 
@@ -38,6 +39,8 @@ pub(super) struct Found {
     pub(super) quorum: Option<GetMembersResponse>,
     /// What the brokers find wrong, if they serve.
     pub(super) findings: Option<Vec<Finding>>,
+    /// Set if most brokers share a node or a zone.
+    pub(super) placement: Option<Finding>,
     /// The bucket that sealed segments are in, or may be in.
     pub(super) bucket: Option<String>,
 }
@@ -144,7 +147,8 @@ pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::R
     let secret = secret.as_ref().map(InternalSecret::read);
     let tier_keys = tier_secret.as_ref().map(keys_with_values);
     let slots = slots(cluster, pods.items, claims.items).into_iter();
-    let slots = slots.map(|slot| look_into(context, cluster, secret.as_ref(), slot));
+    let is_alone = slots.len() == 1;
+    let slots = slots.map(|slot| look_into(context, is_alone, secret.as_ref(), slot));
     let mut found = Found {
         slots: try_join_all(slots).await?,
         secret,
@@ -156,6 +160,7 @@ pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::R
             .and_then(|status| status.tier.clone()),
         ..Found::default()
     };
+    found.placement = placement::finding(context, cluster, &found.slots).await;
     ask_quorum(context, &mut found).await;
     if let Some(serving) = found.serving.first() {
         found.findings = findings::of_all(context, &found.serving, &cluster.spec.config)
@@ -192,22 +197,23 @@ fn slots(
     let last = slots
         .iter()
         .rposition(|slot| slot.pod.is_some() || slot.claim.is_some());
-    slots.truncate(
-        last.map_or(0, |last| last + 1)
-            .max(cluster.spec.replicas as usize),
-    );
+    // Either spec may turn out to be the one in force.
+    let last_valid = cluster.last_valid_spec().map_or(0, |spec| spec.replicas);
+    let replicas = cluster.spec.replicas.max(last_valid);
+    slots.truncate(last.map_or(0, |last| last + 1).max(replicas as usize));
     slots
 }
 
 /// Asks for the broker and the node of a slot.
 async fn look_into(
     context: &Context,
-    cluster: &Cluster,
+    is_alone: bool,
     secret: Option<&InternalSecret>,
     mut slot: Slot,
 ) -> kube::Result<Slot> {
-    if cluster.spec.replicas > 1 {
+    if !is_alone {
         slot.node = node(context, &slot).await?;
+        slot.stranded = stranded(context, &slot).await;
     }
     let Some((address, secret)) = address(slot.pod.as_ref()).zip(secret) else {
         return Ok(slot);
@@ -246,9 +252,7 @@ async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
     let Some(name) = slot.node_name().or(before) else {
         return Ok(Node::Unknown);
     };
-    let kind = ApiResource::erase::<v1::Node>(&());
-    let nodes: Api<DynamicObject> = Api::all_with(context.client.clone(), &kind);
-    match nodes.get_metadata_opt(name).await {
+    match placement::nodes(context).get_metadata_opt(name).await {
         Ok(Some(node)) => {
             let zone = node.labels().get(build::ZONE_LABEL).cloned();
             Ok(zone.map_or(Node::Unknown, Node::InZone))
@@ -263,6 +267,13 @@ async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
         }
         Err(error) => Err(error),
     }
+}
+
+async fn stranded(context: &Context, slot: &Slot) -> Option<Stranded> {
+    slot.unschedulable()
+        .filter(|_| slot.node == Node::Deleted)?;
+    let volume = slot.claim.as_ref()?.spec.as_ref()?.volume_name.as_ref()?;
+    Some(volume::classify(context, volume, slot.known.node.as_ref()?).await)
 }
 
 /// Finds the brokers that serve, and the first of them that is in touch with the quorum.

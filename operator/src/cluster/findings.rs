@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::future::{join_all, try_join_all};
 use futures::stream::{self, Stream};
-use headwater_crds::{Cluster, Finding, Severity, is_ready};
+use headwater_crds::{Cluster, ClusterStatus, Finding, Severity, is_ready};
 use headwater_proto::v1;
 use kube::runtime::reflector::ObjectRef;
 
@@ -78,6 +78,13 @@ pub(super) fn next(old: &[Finding], now: Vec<Finding>) -> Vec<Finding> {
     }
 }
 
+/// The brokers' findings in a status.
+pub(super) fn of_brokers(status: &ClusterStatus) -> Vec<Finding> {
+    let mut findings = status.findings.clone();
+    findings.retain(|finding| !finding.is_about_placement());
+    findings
+}
+
 /// Clusters of a namespace whose brokers find something else than their status says, or do not answer.
 pub(super) fn changes(
     context: Arc<Context>,
@@ -105,7 +112,10 @@ async fn changed(context: &Context, cluster: ClusterKey) -> Option<ObjectRef<Clu
     };
     let status = cluster.status.as_ref()?;
     let is_new = match of_all(context, &brokers, &cluster.spec.config).await {
-        Ok(now) => next(&status.findings, now) != status.findings,
+        Ok(now) => {
+            let old = of_brokers(status);
+            next(&old, now) != old
+        }
         // Its pod may be well: nothing else tells that it cannot be reached.
         Err(BrokerError::Unreachable(_)) => {
             is_ready(&status.conditions, cluster.metadata.generation)

@@ -7,15 +7,11 @@ use k8s_openapi::jiff::Timestamp;
 
 use super::dereference::Found;
 use super::slot::{Node, Slot};
+use super::volume::Stranded;
 use super::{build, claims};
 
-/// `spec.replaceAfterSeconds`: longer than an autoscaler needs for a new node beside a network volume.
+/// `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
 const REPLACE_AFTER_SECONDS_DEFAULT: i64 = 900;
-/// How schedulers of different versions say that a volume is out of a node's reach.
-const VOLUME_OUT_OF_REACH: [&str; 2] = [
-    "volume node affinity conflict",
-    "PersistentVolume's node affinity",
-];
 
 /// Something to ask of the cluster.
 pub(super) enum Step<'a> {
@@ -150,7 +146,7 @@ fn fill<'a>(slot: &'a Slot, found: &Found, quorum: &'a GetMembersResponse) -> Op
     })
 }
 
-/// Gives up a volume that no node reaches any more. Never while a second broker is down: the fault may be a zone's.
+/// Gives up a volume that was lost with its node. Never while a second broker is down: the fault may be wider and pass.
 fn abandon<'a>(
     cluster: &Cluster,
     slot: &'a Slot,
@@ -159,8 +155,7 @@ fn abandon<'a>(
 ) -> Option<Step<'a>> {
     let unschedulable = slot
         .unschedulable()
-        .filter(|_| slot.node == Node::Deleted)?;
-    let message = unschedulable.message.as_deref()?;
+        .filter(|_| slot.stranded == Some(Stranded::LostWithNode))?;
     let waited = now.duration_since(unschedulable.last_transition_time.as_ref()?.0);
     let patience = cluster
         .spec
@@ -168,12 +163,8 @@ fn abandon<'a>(
         .unwrap_or(REPLACE_AFTER_SECONDS_DEFAULT);
     let member = slot.member(quorum)?;
     let down = quorum.members.iter().filter(|member| member.fenced);
-    let is_due = VOLUME_OUT_OF_REACH
-        .iter()
-        .any(|words| message.contains(words))
-        && waited.as_secs() >= patience
-        && down.eq([member])
-        && quorum.partitions_unavailable == 0;
+    let is_due =
+        waited.as_secs() >= patience && down.eq([member]) && quorum.partitions_unavailable == 0;
     is_due.then_some(Step::Abandon(slot, member))
 }
 

@@ -1,5 +1,6 @@
 //! The loop of Clusters: dereference, validate, build, apply, status.
 
+mod admission;
 mod applied;
 mod build;
 mod children;
@@ -16,6 +17,7 @@ mod identity;
 mod members;
 mod observe;
 mod outcome;
+mod placement;
 mod restart;
 mod scale;
 mod slot;
@@ -23,12 +25,15 @@ mod status;
 #[cfg(test)]
 mod tests;
 mod validate;
+mod volume;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
-use headwater_crds::{CLUSTER_FINALIZER, Cluster, DeletionPolicy, Reason, Verdict};
+use headwater_crds::{
+    CLUSTER_FINALIZER, Cluster, DeletionPolicy, READY, Reason, Verdict, condition,
+};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Service, ServiceAccount};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
@@ -41,6 +46,7 @@ use kube::runtime::watcher;
 use tokio::sync::watch;
 
 use self::dereference::Found;
+use self::volume::Stranded;
 use crate::context::Context;
 use crate::follow::Clusters;
 use crate::{RECONCILE_TIMEOUT, apply, events, until};
@@ -175,12 +181,26 @@ async fn reconcile_once(seen: &Cluster, context: &Context) -> Result<Action, Err
     {
         events::warning(context, cluster, reason.as_str(), message.clone()).await;
     }
-    Ok(look_again(verdict, &found))
+    let reported = condition(&old.conditions, READY).map_or("", |ready| &ready.message);
+    for slot in &found.slots {
+        if let Some(Stranded::Kept(why)) = &slot.stranded
+            && verdict.message().contains(why)
+            && !reported.contains(why)
+        {
+            let note = format!("pod {} has lost its node; its {why}", slot.name);
+            events::warning(context, cluster, "VolumeKept", note).await;
+        }
+    }
+    let verdicts = [verdict].into_iter().chain(&outcome.running);
+    let delay = verdicts
+        .filter_map(|verdict| look_again(verdict, &found))
+        .min();
+    Ok(delay.map_or_else(Action::await_change, Action::requeue))
 }
 
 /// When to look again. What pods, claims and other children say comes as an event; what a broker
 /// says does not.
-fn look_again(verdict: &Verdict, found: &Found) -> Action {
+fn look_again(verdict: &Verdict, found: &Found) -> Option<Duration> {
     let serving = !found.serving.is_empty();
     // The topic of the groups catches up without an event, and the budget has to open after it.
     let is_budget_closed = found
@@ -188,24 +208,22 @@ fn look_again(verdict: &Verdict, found: &Found) -> Action {
         .as_ref()
         .is_some_and(|quorum| !quorum.any_may_stop);
     match verdict {
-        Verdict::Ready { .. } | Verdict::Stalled { .. } if is_budget_closed => {
-            Action::requeue(RETRY_AFTER)
-        }
-        Verdict::Ready { .. } => Action::await_change(),
+        Verdict::Ready { .. } | Verdict::Stalled { .. } if is_budget_closed => Some(RETRY_AFTER),
+        Verdict::Ready { .. } => None,
         Verdict::Stalled {
-            reason: Reason::Paused | Reason::InvalidSpec,
+            reason: Reason::Paused,
             ..
-        } if serving => Action::await_change(),
+        } if serving => None,
         Verdict::Reconciling {
             reason: Reason::Unschedulable | Reason::ImagePullFailed | Reason::BrokerFailing,
             ..
         }
-        | Verdict::Stalled { .. } => Action::requeue(LATER),
+        | Verdict::Stalled { .. } => Some(LATER),
         // Nothing tells of a Secret: they are not watched.
         Verdict::Reconciling {
             reason: Reason::TierCredentialsMissing,
             ..
-        } => Action::requeue(RETRY_AFTER),
-        Verdict::Reconciling { .. } => Action::requeue(SOON),
+        } => Some(RETRY_AFTER),
+        Verdict::Reconciling { .. } => Some(SOON),
     }
 }

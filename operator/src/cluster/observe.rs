@@ -4,7 +4,8 @@ use headwater_crds::{Reason, Verdict};
 use headwater_proto::internal::v1::BrokerState;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 
-use super::slot::{Node, Slot};
+use super::slot::Slot;
+use super::volume::Stranded;
 
 /// Reasons for which a container waits and will wait until somebody changes something.
 const IMAGE_REASONS: [&str; 5] = [
@@ -45,11 +46,16 @@ pub(super) fn obstacle(slot: &Slot) -> Option<Verdict> {
     }
     if let Some(condition) = slot.unschedulable() {
         let message = condition.message.as_deref().unwrap_or_default();
-        if slot.node == Node::Deleted {
+        if let Some(stranded) = &slot.stranded {
+            let next = match stranded {
+                Stranded::LostWithNode => "Its volume was bound to that node, so the broker is replaced after \
+                     spec.replaceAfterSeconds, provided that all other brokers and all partitions are available"
+                    .to_owned(),
+                Stranded::Kept(why) => format!("Its {why}. Add a node that can mount it"),
+            };
             let message = format!(
-                "pod {name} has lost its node: {message}. If the volume went with the node, the broker is replaced after \
-                 spec.replaceAfterSeconds, provided that all other brokers and all partitions are available. To replace it \
-                 now, delete its claim and its pod"
+                "pod {name} has lost its node: {message}. {next}. To give the volume up and replace the broker now, \
+                 delete its claim and its pod"
             );
             return waits(Reason::Unschedulable, message);
         }

@@ -70,7 +70,12 @@ pub(super) async fn scale(
             scaled.refused = Some(refusal(&step, &error));
             continue;
         }
-        events::normal(context, cluster, event, message.clone()).await;
+        match step {
+            Step::Abandon(..) | Step::Replace { new: None, .. } => {
+                events::warning(context, cluster, event, message.clone()).await;
+            }
+            _ => events::normal(context, cluster, event, message.clone()).await,
+        }
         scaled.taken = Some(Verdict::Reconciling { reason, message });
         match step {
             Step::Rebalance(digest) => scaled.balanced_over = Some(digest),
@@ -177,7 +182,7 @@ fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
             Reason::Replacing,
             "NodeLost",
             format!(
-                "no node reaches the volume of pod {}; broker {} is replaced",
+                "the volume of pod {} was bound to a deleted node; its claim is deleted and broker {} is replaced",
                 slot.name, old.broker_id
             ),
         ),

@@ -4,6 +4,7 @@ use headwater_crds::BrokerStatus;
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse, Member};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, PodCondition};
 
+use super::volume::Stranded;
 use crate::brokers::{BrokerEndpoint, BrokerError};
 
 /// A pod's name, and what exists under it.
@@ -17,6 +18,8 @@ pub(super) struct Slot {
     pub(super) known: BrokerStatus,
     /// The node that the pod runs on, or ran on last.
     pub(super) node: Node,
+    /// Set if that node was deleted and the pod finds no other.
+    pub(super) stranded: Option<Stranded>,
     /// Where the broker listens for the operator, if it runs.
     pub(super) endpoint: Option<BrokerEndpoint>,
     /// What the broker says of itself, if it answers.

@@ -32,6 +32,11 @@ pub(super) fn status(
         .iter()
         .flat_map(|quorum| &quorum.members)
         .any(|member| member.leaving);
+    let mut findings = findings::of_brokers(old);
+    if let Some(now) = &found.findings {
+        findings = findings::next(&findings, now.clone());
+    }
+    findings.extend(found.placement.clone());
     ClusterStatus {
         observed_generation: generation,
         conditions,
@@ -60,10 +65,16 @@ pub(super) fn status(
             .balanced_over
             .clone()
             .or_else(|| old.balanced_over.clone().filter(|_| !is_leaving)),
-        findings: match &found.findings {
-            Some(now) => findings::next(&old.findings, now.clone()),
-            None => old.findings.clone(),
+        last_valid_spec: outcome
+            .valid_spec
+            .clone()
+            .or_else(|| old.last_valid_spec.clone()),
+        rejected_generation: match (outcome.is_configuration_rejected, &outcome.valid_spec) {
+            (true, _) => generation,
+            (false, Some(_)) => None,
+            (false, None) => old.rejected_generation,
         },
+        findings,
     }
 }
 

@@ -6,6 +6,7 @@ mod deleting;
 mod disk;
 mod members;
 mod pods;
+mod rejected;
 mod tier;
 mod world;
 
@@ -135,6 +136,26 @@ fn a_resource_that_lost_its_status_keeps_the_image_that_runs() {
     let status = status(&ClusterStatus::default(), &declared, &refused, &found);
     declared.status = Some(status);
     assert_eq!(image(&declared), "example.com/hw:7");
+}
+
+#[test]
+fn pods_of_an_older_operator_get_the_anti_affinity_with_their_next_image() {
+    let mut declared = cluster(MINIMAL);
+    let mut older = valid(&declared);
+    older.omits_anti_affinity = true;
+    let running = build::stateful_set(&declared, &older, "1Gi");
+    let found = Found {
+        stateful_set: Some(running.clone()),
+        ..Found::default()
+    };
+    let built = |declared: &Cluster| {
+        let valid = validate(declared, &found, &settings()).unwrap();
+        build::stateful_set(declared, &valid, "1Gi")
+    };
+    assert_eq!(built(&declared), running);
+    declared.spec.version = Some("9.9.9".to_owned());
+    let pod = built(&declared).spec.unwrap().template.spec.unwrap();
+    assert!(pod.affinity.unwrap().pod_anti_affinity.is_some());
 }
 
 #[test]

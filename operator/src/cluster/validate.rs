@@ -7,7 +7,7 @@ use headwater_settings::Form;
 use kube::ResourceExt as _;
 
 use super::dereference::Found;
-use super::{applied, members};
+use super::{applied, build, members};
 use crate::context::Settings;
 
 /// Seconds that a broker has to stop when the resource says nothing: leaders are handed over,
@@ -48,6 +48,9 @@ pub(super) struct ValidCluster {
     pub(super) tier_secret: Option<String>,
     /// Where the operator is, for the network policy.
     pub(super) operator_namespace: String,
+    /// Pods of an older operator get the default anti-affinity with their next image, because an
+    /// upgrade of the operator must not restart brokers.
+    pub(super) omits_anti_affinity: bool,
 }
 
 impl ValidCluster {
@@ -82,6 +85,17 @@ pub(super) fn validate(
     found: &Found,
     settings: &Settings,
 ) -> Result<ValidCluster, Verdict> {
+    let valid = validate_spec(cluster, found, settings)?;
+    check_tier_secret(cluster, found, &valid.namespace)?;
+    Ok(valid)
+}
+
+/// The part of [`validate`] that a spec in force must pass. Its pods start without the tier's Secret.
+pub(super) fn validate_spec(
+    cluster: &Cluster,
+    found: &Found,
+    settings: &Settings,
+) -> Result<ValidCluster, Verdict> {
     let invalid = |message: String| Verdict::Stalled {
         reason: Reason::InvalidSpec,
         message,
@@ -109,11 +123,10 @@ pub(super) fn validate(
         }
     }
     if let Some(message) = applied::contradiction(cluster, found) {
-        return Err(invalid(format!(
-            "{message}. Until then nothing else is changed"
-        )));
+        return Err(invalid(message));
     }
-    let tier_secret = tier_secret(cluster, found, &namespace)?;
+    let tier = spec.tier.as_ref();
+    let tier_secret = tier.and_then(|tier| Some(tier.credentials_secret.as_ref()?.name.clone()));
     let grace_seconds = pod
         .termination_grace_period_seconds
         .unwrap_or(GRACE_SECONDS_DEFAULT);
@@ -124,6 +137,7 @@ pub(super) fn validate(
         name: cluster.name_any(),
         namespace,
         pods: members::pods(cluster, found),
+        omits_anti_affinity: runs_without_anti_affinity(cluster, found, &image),
         image,
         version,
         configuration,
@@ -135,25 +149,32 @@ pub(super) fn validate(
     })
 }
 
-/// The Secret to mount for the tier. One that is not as it should be holds up every change, and
-/// nothing else: the broker goes on with what it has.
-fn tier_secret(
-    cluster: &Cluster,
-    found: &Found,
-    namespace: &str,
-) -> Result<Option<String>, Verdict> {
+fn runs_without_anti_affinity(cluster: &Cluster, found: &Found, image: &str) -> bool {
+    let set = found.stateful_set.iter();
+    let template = set.filter_map(|set| set.spec.as_ref()?.template.spec.as_ref());
+    let pods = found.slots.iter();
+    let pods = pods.filter_map(|slot| slot.pod.as_ref()?.spec.as_ref());
+    template.chain(pods).any(|pod| {
+        let mut containers = pod.containers.iter();
+        containers.any(|container| container.image.as_deref() == Some(image))
+            && build::predates_anti_affinity(pod, &cluster.name_any())
+    })
+}
+
+/// A missing or incomplete Secret holds up every change, and nothing else.
+fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Result<(), Verdict> {
     let Some(tier) = &cluster.spec.tier else {
-        return Ok(None);
+        return Ok(());
     };
     let Some(secret) = &tier.credentials_secret else {
-        return Ok(None);
+        return Ok(());
     };
     let (name, needed) = (&secret.name, tier.secret_keys());
     let there = found.tier_keys.as_ref();
     let lacks = |key: &&&str| !there.is_some_and(|keys| keys.contains(**key));
     let missing: Vec<&str> = needed.iter().filter(lacks).copied().collect();
     if missing.is_empty() {
-        return Ok(Some(name.clone()));
+        return Ok(());
     }
     let message = match there {
         None => {
@@ -178,7 +199,7 @@ fn tier_secret(
     };
     Err(Verdict::Reconciling {
         reason: Reason::TierCredentialsMissing,
-        message: format!("{message}; until then nothing of the Cluster is changed"),
+        message,
     })
 }
 

@@ -782,7 +782,7 @@ spec:
                 description: |-
                   How long a broker waits for a volume that was bound to a deleted node, in seconds. Then its
                   claim is deleted and a new broker takes its place, unless it has the last copy of a partition.
-                  Unset: 900.
+                  A volume that is bound to a zone is never given up. Unset: 900.
                 format: int64
                 minimum: 0.0
                 nullable: true
@@ -1264,8 +1264,8 @@ spec:
                 x-kubernetes-list-type: map
               findings:
                 description: |-
-                  What the brokers find wrong and needs somebody, the worst first, 16 at most. The texts are as
-                  they were when it was found.
+                  Up to 16 findings of the brokers, the worst first, with their texts as first reported. One
+                  more follows if most brokers share a node or a zone.
                 items:
                   description: Something that a broker finds wrong.
                   properties:
@@ -1302,6 +1302,10 @@ spec:
                   and after that the last one that was asked for and has served.
                 nullable: true
                 type: string
+              lastValidSpec:
+                description: The last valid spec, as JSON. It stays in force while a newer one is rejected.
+                nullable: true
+                type: string
               observedGeneration:
                 description: The generation of the spec that this status is about.
                 format: int64
@@ -1311,6 +1315,13 @@ spec:
                 default: 0
                 description: How many brokers serve.
                 format: int32
+                type: integer
+              rejectedGeneration:
+                description: |-
+                  The generation whose configuration a broker rejected. It is not applied later, when no
+                  broker runs to check it.
+                format: int64
+                nullable: true
                 type: integer
               replicas:
                 default: 0

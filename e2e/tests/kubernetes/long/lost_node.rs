@@ -1,27 +1,71 @@
-//! A node is deleted together with its local volume.
+//! A node is deleted. Its local volume is given up, and a zonal one is kept.
 
-use headwater_crds::{Cluster, Reason};
+use headwater_crds::{BrokerStatus, Cluster, Reason};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, kubectl};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use serde_json::json;
 
 use crate::several::Several;
 
-/// The test keeps its only node. It binds the volume to a node that does not exist, and says that the pod ran there.
+const NEEDS: &str = ", and volumes without node affinity";
+
 #[tokio::test(flavor = "multi_thread")]
-async fn a_broker_whose_volume_no_node_reaches_is_replaced() {
-    let Some(kube) = Kubernetes::share(", and volumes without node affinity").await else {
+async fn a_broker_whose_volume_was_bound_to_the_host_name_is_replaced() {
+    is_replaced("stranded", "kubernetes.io/hostname").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_broker_whose_volume_was_bound_by_a_csi_drivers_key_is_replaced() {
+    is_replaced("stranded-csi", "topology.topolvm.io/node").await;
+}
+
+async fn is_replaced(name: &'static str, key: &str) {
+    let Some(kube) = Kubernetes::share(NEEDS).await else {
         return;
     };
-    let three = Several::start(&kube, "stranded", "replicas: 3").await;
-    let forward = kube.forward("stranded").await;
+    let three = Several::start(&kube, name, "replicas: 3").await;
+    let forward = kube.forward(name).await;
     let client = forward.client().await;
     let load = three.load(&client);
-    let lost = three.brokers().await.swap_remove(1);
+    let (lost, event) = strand(&three, key, "gone").await;
+    assert_eq!(event, "Warning NodeLost");
+    three.replaced(&lost).await;
+    three.finish(&client, load).await;
+    three.discard().await;
+}
 
-    let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-stranded-1").await;
+#[tokio::test(flavor = "multi_thread")]
+async fn a_volume_in_a_zone_without_nodes_is_kept() {
+    let Some(kube) = Kubernetes::share(NEEDS).await else {
+        return;
+    };
+    let three = Several::start(&kube, "zonal", "replicas: 3").await;
+    let (stranded, event) = strand(&three, "topology.kubernetes.io/zone", "empty").await;
+    assert_eq!(event, "Warning VolumeKept");
+    // A reconciliation after the broker was fenced would have given the volume up.
+    let is_fenced = |cluster: &Cluster| {
+        let mut findings = cluster.status.iter().flat_map(|status| &status.findings);
+        findings.any(|finding| finding.reason == "BROKER_FENCED")
+    };
+    kube.await_condition(NAMESPACE, "zonal", "has a fenced broker", is_fenced)
+        .await;
+    three.ask(json!({"replaceAfterSeconds": 1})).await;
+    kube.not_ready_saying::<Cluster>(NAMESPACE, "zonal", Reason::Unschedulable, "is kept")
+        .await;
+    let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-zonal-1").await;
+    assert_eq!(claim.metadata.uid, stranded.claim_uid);
+    assert_eq!(claim.metadata.deletion_timestamp, None);
+    three.discard().await;
+}
+
+/// The test keeps its only node. It binds a volume to a label that no node has, and records that the pod ran on the node
+/// `gone`. Returns the broker, and the type and reason of the operator's event.
+async fn strand(three: &Several<'_>, key: &str, value: &str) -> (BrokerStatus, String) {
+    let Several { kube, name } = three;
+    let lost = three.brokers().await.swap_remove(1);
+    let claim: PersistentVolumeClaim = kube.get(NAMESPACE, lost.claim.as_ref().unwrap()).await;
     let volume = claim.spec.unwrap().volume_name.unwrap();
-    let term = json!({"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["gone"]}]});
+    let term = json!({"matchExpressions": [{"key": key, "operator": "In", "values": [value]}]});
     let affinity = json!({"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}});
     kubectl(&[
         "patch",
@@ -33,28 +77,24 @@ async fn a_broker_whose_volume_no_node_reaches_is_replaced() {
     .text();
     kube.delete::<Pod>(NAMESPACE, &lost.pod).await;
     three.ask(json!({"replaceAfterSeconds": 0})).await;
-    kube.not_ready::<Cluster>(NAMESPACE, "stranded", Reason::Unschedulable)
+    kube.not_ready::<Cluster>(NAMESPACE, name, Reason::Unschedulable)
         .await;
 
-    let ran_there =
-        r#"--patch=[{"op": "replace", "path": "/status/brokers/1/node", "value": "gone"}]"#;
+    let ran_there = json!([
+        {"op": "test", "path": "/status/brokers/1/claimUid", "value": lost.claim_uid},
+        {"op": "replace", "path": "/status/brokers/1/node", "value": "gone"},
+    ]);
+    let patch = format!(
+        "patch hwc/{name} -n {NAMESPACE} --subresource=status --type=json --patch={ran_there}"
+    );
+    let of_cluster = format!("--field-selector=involvedObject.name={name}");
+    let output = r#"-o=jsonpath={range .items[*]}{.type} {.reason}{"\n"}{end}"#;
     // The operator may write an older status over it.
-    kube.eventually("the node is taken for lost", async || {
-        kubectl(&[
-            "patch",
-            "hwc/stranded",
-            "-n",
-            NAMESPACE,
-            "--subresource=status",
-            "--type=json",
-            ran_there,
-        ]);
-        kube.events::<Cluster>(NAMESPACE, "stranded", "NodeLost")
-            .await
-            .pop()
-    })
-    .await;
-    three.replaced(&lost).await;
-    three.finish(&client, load).await;
-    three.discard().await;
+    let event = kube.eventually("the operator decides about the volume", async || {
+        kubectl(&patch.split(' ').collect::<Vec<_>>());
+        let events = kubectl(&["get", "events", "-n", NAMESPACE, &of_cluster, output]).text();
+        let is_decision = |line: &&str| line.ends_with("NodeLost") || line.ends_with("VolumeKept");
+        events.lines().find(is_decision).map(str::to_owned)
+    });
+    (lost, event.await)
 }

@@ -2,6 +2,7 @@
 
 mod network;
 mod pod;
+mod spread;
 mod stateful_set;
 
 use std::collections::BTreeMap;
@@ -17,6 +18,7 @@ use kube::{Resource as _, ResourceExt as _};
 use serde_json::Value;
 
 pub(super) use self::pod::digest;
+pub(super) use self::spread::predates_anti_affinity;
 pub(super) use self::stateful_set::stateful_set;
 use super::validate::ValidCluster;
 
@@ -26,6 +28,8 @@ pub(super) const INSTANCE_LABEL: &str = "app.kubernetes.io/instance";
 pub(super) const MANAGED_SELECTOR: &str = "app.kubernetes.io/managed-by=headwater-operator";
 /// Label with the zone of a node.
 pub(super) const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
+/// Label with the host name of a node, which may differ from the name of the Node.
+pub(super) const HOSTNAME_LABEL: &str = "kubernetes.io/hostname";
 /// Who manages the children.
 const MANAGED_BY: &str = "headwater-operator";
 /// Name of the volume, and first part of the claim's name.

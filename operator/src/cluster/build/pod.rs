@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{
     Capabilities, ConfigMapVolumeSource, Container, ContainerPort, EnvVar, EnvVarSource,
     HTTPGetAction, KeyToPath, LocalObjectReference, ObjectFieldSelector, PodSecurityContext,
     PodSpec, PodTemplateSpec, Probe, ResourceRequirements, SeccompProfile, SecretVolumeSource,
-    SecurityContext, TopologySpreadConstraint, Volume, VolumeMount,
+    SecurityContext, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -15,7 +15,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use sha2::{Digest as _, Sha256};
 
 use super::network::headless_name;
-use super::{CLIENT_PORT, CONFIGURATION_FILE, HTTP_PORT, INTERNAL_PORT, VOLUME};
+use super::{CLIENT_PORT, CONFIGURATION_FILE, HTTP_PORT, INTERNAL_PORT, VOLUME, spread};
 use crate::cluster::validate::{SECRET_DIR, TIER_CREDENTIALS_DIR, VOLUME_DIR, ValidCluster};
 
 /// Where the configuration is mounted.
@@ -39,7 +39,12 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
     );
     let image = cluster.spec.image.clone().unwrap_or_default();
     let node_selector = super::unless_empty(asked.node_selector);
-    let spread = asked.topology_spread_constraints;
+    let constraints = asked.topology_spread_constraints;
+    let affinity = match constraints.is_none() && !valid.omits_anti_affinity {
+        true => Some(spread::with_anti_affinity(asked.affinity, &valid.name)),
+        false => asked.affinity,
+    };
+    let constraints = constraints.unwrap_or_else(|| spread::constraints(&valid.name));
     PodTemplateSpec {
         metadata: Some(ObjectMeta {
             labels: Some(labels),
@@ -58,8 +63,8 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
             volumes: Some(volumes(valid)),
             node_selector,
             tolerations: (!asked.tolerations.is_empty()).then_some(asked.tolerations),
-            affinity: asked.affinity,
-            topology_spread_constraints: Some(spread.unwrap_or_else(|| spread_out(&valid.name))),
+            affinity,
+            topology_spread_constraints: Some(constraints),
             priority_class_name: asked.priority_class_name,
             ..PodSpec::default()
         }),
@@ -206,19 +211,6 @@ fn pull_secrets(image: &ImageSpec) -> Option<Vec<LocalObjectReference>> {
     let names = image.pull_secrets.iter().cloned();
     let secrets: Vec<_> = names.map(|name| LocalObjectReference { name }).collect();
     (!secrets.is_empty()).then_some(secrets)
-}
-
-/// Brokers of a cluster on different zones and nodes where that is possible.
-fn spread_out(cluster: &str) -> Vec<TopologySpreadConstraint> {
-    [super::ZONE_LABEL, "kubernetes.io/hostname"]
-        .map(|key| TopologySpreadConstraint {
-            max_skew: 1,
-            topology_key: key.to_owned(),
-            when_unsatisfiable: "ScheduleAnyway".to_owned(),
-            label_selector: Some(super::label_selector(cluster)),
-            ..TopologySpreadConstraint::default()
-        })
-        .into()
 }
 
 fn field(name: &str, path: &str) -> EnvVar {

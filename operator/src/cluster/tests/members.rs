@@ -97,6 +97,18 @@ async fn no_claim_is_deleted_early_or_while_two_nodes_are_gone() {
 }
 
 #[tokio::test]
+async fn a_zonal_volume_is_kept_and_a_local_one_is_given_up_with_a_warning() {
+    let mut zonal = World::ready(3).await;
+    let mut local = zonal.clone();
+    zonal.lose_zone("demo-1");
+    keeps_everything(&mut zonal, "Unschedulable").await;
+    assert_eq!(Vec::from_iter(zonal.warnings), ["VolumeKept"]);
+    local.lose_node("demo-1");
+    assert_eq!(local.settle().await, "Ready");
+    assert_eq!(Vec::from_iter(local.warnings), ["NodeLost"]);
+}
+
+#[tokio::test]
 async fn without_a_quorum_nothing_is_formed_joined_or_removed() {
     let mut world = World::ready(3).await;
     world.lose_volume("demo-0");

@@ -237,6 +237,17 @@ spec:
         app.kubernetes.io/name: headwater
         app.kubernetes.io/part-of: headwater
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: broker
+                  app.kubernetes.io/instance: demo
+                  app.kubernetes.io/name: headwater
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       automountServiceAccountToken: false
       containers:
       - args:

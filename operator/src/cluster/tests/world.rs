@@ -13,8 +13,8 @@ use headwater_proto::internal::v1::GetMembersResponse;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
-use self::kubernetes::{BUDGET, CLUSTER, merge};
-pub(super) use self::kubernetes::{claim_path, pod_path};
+use self::kubernetes::{BUDGET, merge};
+pub(super) use self::kubernetes::{CLUSTER, SET, claim_path, pod_path};
 use super::{MINIMAL, cluster, settings};
 use crate::cluster::reconcile_once;
 use crate::context::Context;
@@ -32,6 +32,8 @@ pub(super) struct World {
     pub(super) quorum: GetMembersResponse,
     /// Pods in the order of their evictions.
     pub(super) evicted: Vec<String>,
+    /// Reasons of the events of type `Warning`.
+    pub(super) warnings: BTreeSet<String>,
     /// Whether the quorum refuses to let a broker go, because it has the last copy of a partition.
     pub(super) has_last_copies: bool,
     /// Whether replicas fail to catch up.
@@ -90,7 +92,10 @@ impl World {
 
     /// Patches the Cluster's spec.
     pub(super) fn change(&mut self, spec: Value) {
-        merge(&mut self.objects.get_mut(CLUSTER).unwrap()["spec"], spec);
+        let cluster = self.objects.get_mut(CLUSTER).unwrap();
+        merge(&mut cluster["spec"], spec);
+        let generation = &mut cluster["metadata"]["generation"];
+        *generation = json!(generation.as_i64().unwrap_or(0) + 1);
     }
 
     pub(super) fn cluster(&self) -> Cluster {

@@ -175,8 +175,9 @@ impl Brokers for Wire {
         self.call(true, |world| world.change_members(change))
     }
 
-    fn check_configuration(&self, _: &BrokerEndpoint, _: String) -> Answer<Vec<String>> {
-        self.call(false, |_| Ok(Vec::new()))
+    fn check_configuration(&self, _: &BrokerEndpoint, file: String) -> Answer<Vec<String>> {
+        let unknown = file.lines().filter(|line| line.starts_with("unknown"));
+        self.call(false, |_| Ok(unknown.map(str::to_owned).collect()))
     }
 
     fn findings(&self, _: &BrokerEndpoint) -> Answer<Vec<v1::Finding>> {

@@ -4,12 +4,13 @@ use k8s_openapi::ByteString;
 use serde_json::{Value, json};
 
 use super::World;
-use crate::cluster::build::digest;
-use crate::fake::{Asked, read};
+use crate::cluster::build::{HOSTNAME_LABEL, ZONE_LABEL, digest};
+use crate::fake::{Asked, DRY_RUN, read};
 
-pub(super) const CLUSTER: &str = "/apis/headwater.dev/v1alpha1/namespaces/headwater/clusters/demo";
+pub(in crate::cluster) const CLUSTER: &str =
+    "/apis/headwater.dev/v1alpha1/namespaces/headwater/clusters/demo";
 pub(super) const BUDGET: &str = "/apis/policy/v1/namespaces/headwater/poddisruptionbudgets/demo";
-const SET: &str = "/apis/apps/v1/namespaces/headwater/statefulsets/demo";
+pub(in crate::cluster) const SET: &str = "/apis/apps/v1/namespaces/headwater/statefulsets/demo";
 const LONG_AGO: &str = "2020-01-01T00:00:00Z";
 const PODS_MAX: u64 = 5;
 
@@ -36,9 +37,20 @@ impl World {
     pub(super) fn serve(&mut self, (method, path, body): Asked) -> (u16, Value) {
         let name = body["metadata"]["name"].as_str().unwrap_or_default();
         match method.as_str() {
+            // Nodes are listed by labels that only deleted ones had.
+            "GET" if path == "/api/v1/nodes" => return (200, json!({"metadata": {}, "items": []})),
             "GET" => return read(&self.objects, &path),
             "DELETE" => return self.delete_claim(&path, &body),
-            _ if path.contains("/events") => {}
+            _ if body["spec"]["template"]["metadata"]["labels"]["not a key"].is_string() => {
+                return (422, json!({"status": "Failure", "code": 422}));
+            }
+            DRY_RUN => {}
+            _ if path.contains("/events") => {
+                if body["type"] == "Warning" {
+                    self.warnings
+                        .insert(body["reason"].as_str().unwrap().to_owned());
+                }
+            }
             _ if path.ends_with("/eviction") => self.evict(name),
             _ if path.ends_with("/status") => {
                 self.objects.get_mut(CLUSTER).unwrap()["status"] = body["status"].clone();
@@ -95,7 +107,22 @@ impl World {
 
     /// Deletes the node of a pod, to which its volume is bound.
     pub(in crate::cluster) fn lose_node(&mut self, pod: &str) {
-        self.stranded.extend(self.storage_id(pod));
+        self.strand(pod, HOSTNAME_LABEL, &pod.replace("demo", "node"));
+    }
+
+    /// Deletes the only node of the zone to which the volume of a pod is bound.
+    pub(in crate::cluster) fn lose_zone(&mut self, pod: &str) {
+        self.strand(pod, ZONE_LABEL, &pod.replace("demo-", "z"));
+    }
+
+    fn strand(&mut self, pod: &str, key: &str, value: &str) {
+        let volume = self.storage_id(pod).unwrap();
+        let term = json!({"matchExpressions": [{"key": key, "operator": "In", "values": [value]}]});
+        self.objects.insert(
+            format!("/api/v1/persistentvolumes/{volume}"),
+            json!({"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}}),
+        );
+        self.stranded.insert(volume);
         self.objects
             .remove(&pod.replace("demo", "/api/v1/nodes/node"));
         self.objects.remove(&pod_path(pod));

@@ -1,7 +1,7 @@
 //! The findings of all ready brokers. Only a broker itself knows of its full disk or damaged log.
 
 use futures::{StreamExt as _, stream};
-use headwater_client::types::{Finding, GetHealthResponse};
+use headwater_client::types::{Finding, GetHealthResponse, Severity};
 
 use super::view::ClusterView;
 use crate::kubernetes::ask::{PODS_AT_ONCE, ask_broker};
@@ -38,7 +38,21 @@ pub(super) async fn add_health(
         cluster.health_unknown = Some("no broker answered".to_owned());
     } else {
         let answers = answers.into_iter().flatten().collect();
-        cluster.health = Some(merge(answers, cluster.brokers.len()).into());
+        let mut health = merge(answers, cluster.brokers.len());
+        health
+            .findings
+            .extend(cluster.placement.iter().map(warning));
+        cluster.health = Some(health.into());
+    }
+}
+
+fn warning(finding: &headwater_crds::Finding) -> Finding {
+    Finding {
+        severity: Severity::Warning.into(),
+        reason: finding.reason.clone(),
+        subject: finding.subject.clone(),
+        message: finding.message.clone(),
+        remedy: finding.remedy.clone(),
     }
 }
 
@@ -70,8 +84,6 @@ fn merge(answers: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHealth
 
 #[cfg(test)]
 mod tests {
-    use headwater_client::types::Severity;
-
     use super::*;
 
     #[test]

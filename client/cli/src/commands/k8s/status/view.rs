@@ -1,6 +1,6 @@
 //! What is to be known of each Cluster.
 
-use headwater_crds::{Cluster, READY, RECONCILING, STALLED, Topic, condition};
+use headwater_crds::{Cluster, Finding, READY, RECONCILING, STALLED, Topic, condition};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta};
@@ -49,6 +49,9 @@ pub(super) struct ClusterView {
     pub(super) warnings: Vec<WarningView>,
     /// The findings of all brokers that answered.
     pub(super) health: Option<HealthView>,
+    /// The operator's findings, which join those of the brokers.
+    #[serde(skip)]
+    pub(super) placement: Vec<Finding>,
     /// Why there are no answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) health_unknown: Option<String>,
@@ -206,6 +209,11 @@ impl ClusterView {
             topics,
             warnings,
             health: None,
+            placement: status
+                .findings
+                .into_iter()
+                .filter(Finding::is_about_placement)
+                .collect(),
             health_unknown: None,
             namespace,
             name,

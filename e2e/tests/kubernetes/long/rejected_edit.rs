@@ -1,0 +1,72 @@
+//! A rejected edit leaves the last valid spec in force, also for the next operator.
+
+use headwater_crds::{Cluster, Reason};
+use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, uid};
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use serde_json::json;
+
+use crate::several::Several;
+
+const NAME: &str = "rejected";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
+    let Some(kube) = Kubernetes::start("").await else {
+        return;
+    };
+    let three = Several::start(&kube, NAME, "replicas: 3").await;
+    let forward = kube.forward(NAME).await;
+    let client = forward.client().await;
+    let load = three.load(&client);
+    let configuration: ConfigMap = kube.get(NAMESPACE, NAME).await;
+    let untouched = uid(&kube.get::<Pod>(NAMESPACE, "rejected-0").await);
+
+    let memory = json!({"resources": {"limits": {"memory": "128Mi"}}});
+    // Only the API server knows the syntax of a label.
+    let label = json!({"resources": null, "pod": {"labels": {"not a key": "x"}}});
+    let tier = json!({"backend": "s3", "bucket": "records", "endpoint": "http://127.0.0.1:9", "credentialsSecret": {"name": "absent"}});
+    for (mut edit, reason) in [
+        (memory, Reason::InvalidConfiguration),
+        (label, Reason::InvalidSpec),
+        (
+            json!({"pod": null, "tier": tier}),
+            Reason::TierCredentialsMissing,
+        ),
+    ] {
+        // Valid by themselves.
+        edit["replicas"] = json!(4);
+        edit["config"] = json!({"limits.connections_max": 500});
+        three.ask(edit).await;
+        kube.not_ready::<Cluster>(NAMESPACE, NAME, reason).await;
+        if reason == Reason::InvalidConfiguration {
+            kube.kill_operator().await;
+        }
+        kube.delete::<ConfigMap>(NAMESPACE, NAME).await;
+        let lost = three.brokers().await.swap_remove(2);
+        kube.delete::<PersistentVolumeClaim>(NAMESPACE, "data-rejected-2")
+            .await;
+        kube.delete::<Pod>(NAMESPACE, &lost.pod).await;
+        kube.eventually("a new broker has all replicas", async || {
+            let partitions = client.admin().list_partitions(&three.topic()).await.ok()?;
+            let mut in_sync = partitions.iter().map(|it| &it.in_sync_replicas);
+            let new = three.brokers().await.get(2)?.broker_id;
+            let new = new.filter(|new| Some(*new) > lost.broker_id)?;
+            let is_synced = in_sync.all(|ids| ids.len() == 3 && ids.contains(&new));
+            let has_left = client.admin().brokers().await.ok()?.len() == 3;
+            (is_synced && has_left).then_some(())
+        })
+        .await;
+        let message = kube.not_ready::<Cluster>(NAMESPACE, NAME, reason).await;
+        eprintln!("{}: {message}", reason.as_str());
+        let recreated: ConfigMap = kube.get(NAMESPACE, NAME).await;
+        assert_eq!(recreated.data, configuration.data);
+        assert_eq!(three.pod_uids().await.len(), 3);
+    }
+
+    three
+        .change(json!({"replicas": 3, "config": null, "tier": null}))
+        .await;
+    assert!(three.pod_uids().await.contains(&untouched));
+    three.finish(&client, load).await;
+    three.discard().await;
+}

@@ -1,0 +1,92 @@
+//! The real scheduler places brokers on Nodes without a kubelet. A taint keeps other pods off them.
+
+use std::collections::BTreeSet;
+
+use headwater_crds::Cluster;
+use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, cluster, kubectl};
+use k8s_openapi::api::core::v1::Node;
+use kube::api::PostParams;
+use serde_json::json;
+
+const POOL: &str = "example.com/pool";
+
+/// Deletes the Nodes of a pool and the pods on them, also after a failure.
+struct Pool(&'static str);
+
+impl Drop for Pool {
+    fn drop(&mut self) {
+        kubectl(&["delete", "nodes", &format!("--selector={POOL}={}", self.0)]);
+        let pods = format!("--selector=app.kubernetes.io/instance={}", self.0);
+        kubectl(&["delete", "pods", "-n", NAMESPACE, "--force", &pods]);
+    }
+}
+
+/// The number of nodes that three brokers use, and the reasons of the findings. Each node is given by zone and memory.
+async fn place(
+    kube: &Kubernetes,
+    name: &'static str,
+    nodes: &[(Option<&str>, &str)],
+) -> (usize, Vec<String>) {
+    let _pool = Pool(name);
+    for (number, (zone, memory)) in nodes.iter().enumerate() {
+        let host = format!("{name}-node-{number}");
+        let mut labels = json!({POOL: name, "kubernetes.io/hostname": host});
+        if let Some(zone) = zone {
+            labels["topology.kubernetes.io/zone"] = json!(zone);
+        }
+        let capacity = json!({"cpu": "64", "memory": memory, "pods": "100"});
+        let node = json!({
+            "metadata": {"name": host, "labels": labels},
+            "spec": {"taints": [{"key": POOL, "effect": "NoSchedule"}]},
+            "status": {"capacity": capacity, "allocatable": capacity},
+        });
+        let node: Node = serde_json::from_value(node).unwrap();
+        let nodes = kube.everywhere::<Node>();
+        nodes.create(&PostParams::default(), &node).await.unwrap();
+    }
+    let pod = json!({"nodeSelector": {POOL: name}, "tolerations": [{"operator": "Exists"}]});
+    let spec = json!({"replicas": 3, "storage": {"size": "1Gi"}, "pod": pod});
+    let declared = cluster(name, &spec.to_string());
+    kube.apply(NAMESPACE, &declared).await.unwrap();
+    let is_placed = |cluster: &Cluster| {
+        let brokers = cluster.status.iter().flat_map(|status| &status.brokers);
+        brokers.filter(|broker| broker.node.is_some()).count() == 3
+    };
+    let placed = kube.await_condition(NAMESPACE, name, "is placed", is_placed);
+    let status = placed.await.status.unwrap();
+    kube.discard_cluster(name).await;
+    let used: BTreeSet<_> = status.brokers.iter().map(|broker| &broker.node).collect();
+    let reasons = status.findings.into_iter().map(|finding| finding.reason);
+    (used.len(), reasons.collect())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn brokers_spread_over_nodes_and_a_shared_node_or_zone_is_reported() {
+    let Some(kube) = Kubernetes::start(", and volumes without node affinity").await else {
+        return;
+    };
+    let check = async |name, nodes: &[_], used: usize, findings: &[&str]| {
+        let placed = place(&kube, name, nodes).await;
+        assert!(
+            placed.0 == used && placed.1 == findings,
+            "{name}: {placed:?}"
+        );
+    };
+    // By resources alone, the large node would get all pods.
+    let three = |zones: [Option<&'static str>; 3]| -> Vec<_> {
+        zones.into_iter().zip(["1Ti", "1Gi", "1Gi"]).collect()
+    };
+    check("no-zones", &three([None; 3]), 3, &[]).await;
+    check("three-zones", &three(["a", "b", "c"].map(Some)), 3, &[]).await;
+    let mut one_zone = three([Some("a"); 3]);
+    check("one-zone", &one_zone, 3, &[]).await;
+    one_zone.push((Some("b"), "1Mi"));
+    check("full-zone", &one_zone, 3, &["MAJORITY_IN_ONE_ZONE"]).await;
+    check(
+        "two-nodes",
+        &[(None, "1Ti"); 2],
+        2,
+        &["MAJORITY_ON_ONE_NODE"],
+    )
+    .await;
+}

@@ -1,0 +1,111 @@
+//! Checks a spec before any of it is applied: by itself, with a running broker, and with the API server.
+
+use headwater_crds::{Cluster, Reason, Verdict};
+use serde_json::Value;
+
+use super::dereference::Found;
+use super::validate::{self, ValidCluster};
+use super::{Error, build, fields};
+use crate::apply;
+use crate::brokers::BrokerError;
+use crate::context::Context;
+
+/// The cluster to build, or the reason to reject its spec.
+pub(super) async fn admit(
+    context: &Context,
+    cluster: &Cluster,
+    found: &Found,
+) -> Result<ValidCluster, Verdict> {
+    let valid = validate::validate(cluster, found, &context.settings)?;
+    check_configuration(context, cluster, &valid, found).await?;
+    let last_valid = cluster.last_valid_spec();
+    let is_running = last_valid.is_some() || found.stateful_set.is_some();
+    if is_running && last_valid.as_ref() != Some(&cluster.spec) {
+        let tried = dry_run(context, cluster, &valid, found).await;
+        tried.map_err(|error| match error {
+            Error::Kubernetes(kube::Error::Api(status)) if status.code == 422 => Verdict::Stalled {
+                reason: Reason::InvalidSpec,
+                message: format!("the API server rejects this spec: {}", status.message),
+            },
+            error => Verdict::error(&error),
+        })?;
+    }
+    Ok(valid)
+}
+
+/// Asks a broker whether it would start with a configuration that is new to it.
+async fn check_configuration(
+    context: &Context,
+    cluster: &Cluster,
+    valid: &ValidCluster,
+    found: &Found,
+) -> Result<(), Verdict> {
+    let is_applied = found.stateful_set.as_ref().is_some_and(|set| {
+        let memory = build::memory_of(set).zip(valid.limits.get("memory"));
+        build::configuration_of(set) == Some(&build::digest(&valid.configuration))
+            && memory.is_some_and(|(is, shall)| apply::is_same_amount(is, shall))
+    });
+    if is_applied {
+        return Ok(());
+    }
+    let rejected = |problems: &str| Verdict::Stalled {
+        reason: Reason::InvalidConfiguration,
+        message: format!("the broker would not start with this configuration: {problems}"),
+    };
+    let answering = found.slots.iter().find(|slot| slot.broker.is_some());
+    if let Some(endpoint) = answering.and_then(|slot| slot.endpoint.as_ref()) {
+        let configuration = valid.configuration_with_memory();
+        match context
+            .brokers
+            .check_configuration(endpoint, configuration)
+            .await
+        {
+            Ok(problems) if problems.is_empty() => return Ok(()),
+            Ok(problems) => {
+                let problems = fields::of_settings(&problems.join("; "), &cluster.spec.config);
+                return Err(rejected(&problems));
+            }
+            Err(BrokerError::Unreachable(why)) => {
+                return Err(Verdict::Reconciling {
+                    reason: Reason::BrokerNotReady,
+                    message: format!("waits for a broker to check the new configuration: {why}"),
+                });
+            }
+            // The broker is older than this request.
+            Err(_) => {}
+        }
+    }
+    // An unchecked edit is applied, because it may be the fix for brokers that cannot start.
+    let status = cluster.status.as_ref();
+    match status.and_then(|status| status.rejected_generation) {
+        Some(generation) if Some(generation) == cluster.metadata.generation => Err(rejected(
+            "it was rejected earlier, and no broker runs to check it again",
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Without this, a child that the API server rejects would leave the earlier ones changed.
+async fn dry_run(
+    context: &Context,
+    cluster: &Cluster,
+    valid: &ValidCluster,
+    found: &Found,
+) -> Result<(), Error> {
+    let mut set = build::stateful_set(cluster, valid, &cluster.spec.storage.size.0);
+    // Claim templates are immutable. A change of them replaces the StatefulSet.
+    let running = found
+        .stateful_set
+        .as_ref()
+        .and_then(|set| set.spec.as_ref());
+    if let Some((new, running)) = set.spec.as_mut().zip(running) {
+        new.volume_claim_templates
+            .clone_from(&running.volume_claim_templates);
+    }
+    let mut children: Vec<Value> = build::around_the_pod(cluster, valid)?;
+    children.push(serde_json::to_value(set)?);
+    for child in &children {
+        apply::dry_run(&context.client, cluster, child).await?;
+    }
+    Ok(())
+}

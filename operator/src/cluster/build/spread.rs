@@ -1,0 +1,54 @@
+//! The default spread of brokers over zones and nodes.
+
+use k8s_openapi::api::core::v1::{
+    Affinity, PodAffinityTerm, PodSpec, TopologySpreadConstraint, WeightedPodAffinityTerm,
+};
+
+use super::{HOSTNAME_LABEL, ZONE_LABEL};
+
+/// Soft, so that a cluster starts on a single node.
+pub(super) fn constraints(cluster: &str) -> Vec<TopologySpreadConstraint> {
+    [ZONE_LABEL, HOSTNAME_LABEL]
+        .map(|key| TopologySpreadConstraint {
+            max_skew: 1,
+            topology_key: key.to_owned(),
+            when_unsatisfiable: "ScheduleAnyway".to_owned(),
+            label_selector: Some(super::label_selector(cluster)),
+            ..TopologySpreadConstraint::default()
+        })
+        .into()
+}
+
+/// Adds a preference for separate nodes. The scheduler ignores all of [`constraints`] on a node
+/// without a zone label.
+pub(super) fn with_anti_affinity(affinity: Option<Affinity>, cluster: &str) -> Affinity {
+    let mut affinity = affinity.unwrap_or_default();
+    let anti_affinity = affinity.pod_anti_affinity.get_or_insert_default();
+    let preferred = &mut anti_affinity.preferred_during_scheduling_ignored_during_execution;
+    preferred
+        .get_or_insert_default()
+        .push(separate_nodes(cluster));
+    affinity
+}
+
+fn separate_nodes(cluster: &str) -> WeightedPodAffinityTerm {
+    WeightedPodAffinityTerm {
+        weight: 100,
+        pod_affinity_term: PodAffinityTerm {
+            label_selector: Some(super::label_selector(cluster)),
+            topology_key: HOSTNAME_LABEL.to_owned(),
+            ..PodAffinityTerm::default()
+        },
+    }
+}
+
+/// Whether an older operator wrote this pod: it has the default constraints and no anti-affinity.
+pub(in crate::cluster) fn predates_anti_affinity(pod: &PodSpec, cluster: &str) -> bool {
+    let affinity = pod.affinity.iter();
+    let mut preferred = affinity
+        .flat_map(|affinity| &affinity.pod_anti_affinity)
+        .flat_map(|anti| &anti.preferred_during_scheduling_ignored_during_execution)
+        .flatten();
+    pod.topology_spread_constraints == Some(constraints(cluster))
+        && !preferred.any(|term| *term == separate_nodes(cluster))
+}

@@ -1,0 +1,190 @@
+//! Decides from a PersistentVolume's node affinity whether it was lost with a deleted node.
+
+use k8s_openapi::api::core::v1::{NodeSelectorRequirement, NodeSelectorTerm, PersistentVolume};
+use kube::api::{Api, ListParams};
+
+use super::{build, placement};
+use crate::context::Context;
+
+/// Parts of topology keys that stand for several nodes, even if a value is also a node's name.
+const SHARED_DOMAINS: [&str; 3] = ["zone", "region", "rack"];
+
+/// The volume of an unschedulable pod whose node was deleted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Stranded {
+    /// Only the deleted node could mount it.
+    LostWithNode,
+    /// It may be intact. The text says why it is kept.
+    Kept(String),
+}
+
+/// The one host that can mount a volume.
+#[derive(Debug, PartialEq, Eq)]
+enum Host<'a> {
+    /// The deleted Node, by its name.
+    Named,
+    /// Any node with this label and value.
+    Labelled(&'a str, &'a str),
+}
+
+/// Classifies a volume that was last mounted on the deleted `node`. Every doubt keeps it.
+pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Stranded {
+    let kept = |why: String| Stranded::Kept(format!("volume {volume} is kept, because {why}"));
+    let volumes: Api<PersistentVolume> = Api::all(context.client.clone());
+    let volume = match volumes.get(volume).await {
+        Ok(volume) => volume,
+        Err(error) => return kept(unreadable("get persistentvolumes", &error)),
+    };
+    let (key, value) = match only_host(&volume, node) {
+        Some(Host::Named) => return Stranded::LostWithNode,
+        Some(Host::Labelled(key, value)) => (key, value),
+        None => {
+            return kept(format!(
+                "its node affinity does not bind it to node {node} alone, so it may be intact"
+            ));
+        }
+    };
+    // The host may have registered again under another name.
+    let labelled = ListParams::default().labels(&format!("{key}={value}"));
+    match placement::nodes(context).list_metadata(&labelled).await {
+        Ok(nodes) if nodes.items.is_empty() => Stranded::LostWithNode,
+        Ok(_) => kept(format!("another node has its label {key}={value}")),
+        Err(error) => kept(unreadable("list nodes", &error)),
+    }
+}
+
+fn unreadable(request: &str, error: &kube::Error) -> String {
+    match error {
+        kube::Error::Api(status) if status.code == 403 => {
+            format!("the operator lacks the right to {request}")
+        }
+        kube::Error::Api(status) => format!("the operator failed to {request}: {}", status.message),
+        error => format!("the operator failed to {request}: {error}"),
+    }
+}
+
+/// Terms are alternatives, so all of them must name the same host.
+fn only_host<'a>(volume: &'a PersistentVolume, node: &str) -> Option<Host<'a>> {
+    let affinity = volume.spec.as_ref()?.node_affinity.as_ref()?;
+    let terms = affinity.required.as_ref()?.node_selector_terms.iter();
+    let mut hosts = terms.map(|term| host_of(term, node));
+    let first = hosts.next()??;
+    hosts
+        .all(|host| host.as_ref() == Some(&first))
+        .then_some(first)
+}
+
+/// CSI drivers have per-node keys of their own, such as `topology.topolvm.io/node`. They are
+/// recognised by their value, the node's name.
+fn host_of<'a>(term: &'a NodeSelectorTerm, node: &str) -> Option<Host<'a>> {
+    let mut fields = term.match_fields.iter().flatten().filter_map(single_value);
+    if fields.any(|field| field == ("metadata.name", node)) {
+        return Some(Host::Named);
+    }
+    let is_per_node = |(key, value): &(&str, &str)| {
+        let name = key.rsplit('/').next().unwrap_or(key).to_lowercase();
+        let is_shared = SHARED_DOMAINS.iter().any(|domain| name.contains(domain));
+        *key == build::HOSTNAME_LABEL || *value == node && !is_shared
+    };
+    let labels = term.match_expressions.iter().flatten();
+    let (key, value) = labels.filter_map(single_value).find(is_per_node)?;
+    Some(Host::Labelled(key, value))
+}
+
+fn single_value(requirement: &NodeSelectorRequirement) -> Option<(&str, &str)> {
+    match (&*requirement.operator, requirement.values.as_deref()?) {
+        ("In", [value]) => Some((&requirement.key, value)),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::fake;
+
+    const HOSTNAME: &str = "kubernetes.io/hostname";
+    const ZONE: &str = "topology.kubernetes.io/zone";
+
+    fn term(labels: &[(&str, &[&str])]) -> Value {
+        let labels = labels.iter();
+        let labels =
+            labels.map(|(key, values)| json!({"key": key, "operator": "In", "values": values}));
+        json!({"matchExpressions": labels.collect::<Vec<_>>()})
+    }
+
+    fn volume(terms: &[Value]) -> Value {
+        json!({"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": terms}}}})
+    }
+
+    fn is_bound_to_host(terms: &[Value]) -> bool {
+        only_host(&serde_json::from_value(volume(terms)).unwrap(), "n1").is_some()
+    }
+
+    #[test]
+    fn a_host_name_or_a_drivers_own_key_binds_a_volume_to_its_host() {
+        let by_name =
+            json!({"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["n1"]}]});
+        for term in [
+            term(&[(HOSTNAME, &["n1"])]),
+            term(&[(HOSTNAME, &["n1.example.com"])]),
+            term(&[("topology.topolvm.io/node", &["n1"])]),
+            term(&[(ZONE, &["a"]), ("openebs.io/nodename", &["n1"])]),
+            by_name,
+        ] {
+            assert!(is_bound_to_host(std::slice::from_ref(&term)), "{term}");
+        }
+    }
+
+    #[test]
+    fn a_volume_that_another_host_could_mount_is_not_bound_to_one() {
+        let host = term(&[(HOSTNAME, &["n1"])]);
+        let not_in =
+            json!({"matchExpressions": [{"key": HOSTNAME, "operator": "NotIn", "values": ["n1"]}]});
+        for terms in [
+            vec![],
+            vec![term(&[(ZONE, &["a"])])],
+            vec![term(&[(ZONE, &["n1"])])],
+            vec![term(&[("topology.ebs.csi.aws.com/zone", &["a"])])],
+            vec![term(&[("example.com/node", &["hypervisor-7"])])],
+            vec![term(&[(HOSTNAME, &["n1", "n2"])])],
+            vec![host.clone(), term(&[(HOSTNAME, &["n2"])])],
+            vec![host, term(&[(ZONE, &["a"])])],
+            vec![not_in],
+        ] {
+            assert!(!is_bound_to_host(&terms), "{terms:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_volume_is_kept_if_its_host_is_back_or_a_request_is_forbidden() {
+        let classified = async |forbidden: &'static str, nodes: Value| {
+            let client = fake::client(move |(_, path, _)| {
+                std::future::ready(match path.as_str() {
+                    path if path == forbidden => (403, json!({"status": "Failure", "code": 403})),
+                    "/api/v1/nodes" => (200, json!({"metadata": {}, "items": nodes})),
+                    _ => (200, volume(&[term(&[(HOSTNAME, &["n1"])])])),
+                })
+            });
+            match classify(&fake::context_on(client), "pv", "n1").await {
+                Stranded::LostWithNode => "lost".to_owned(),
+                Stranded::Kept(why) => why,
+            }
+        };
+        assert_eq!(classified("", json!([])).await, "lost");
+        for (forbidden, nodes, words) in [
+            ("", json!([{"metadata": {}}]), "another node has its label"),
+            ("/api/v1/nodes", json!([]), "right to list nodes"),
+            (
+                "/api/v1/persistentvolumes/pv",
+                json!([]),
+                "right to get persistentvolumes",
+            ),
+        ] {
+            let why = classified(forbidden, nodes).await;
+            assert!(why.contains(words), "{why}");
+        }
+    }
+}
