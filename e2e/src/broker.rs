@@ -28,6 +28,8 @@ pub struct BrokerOptions {
     pub environment: Vec<(String, String)>,
     /// Processors that it may run on, as `taskset` takes them; all if absent.
     pub cpus: Option<String>,
+    /// An earlier build of `headwater-broker`, which runs until [`Broker::upgrade`].
+    pub program: Option<PathBuf>,
 }
 
 /// A broker process. Killed when dropped.
@@ -129,6 +131,12 @@ impl Broker {
         self.wait_ready(start);
     }
 
+    /// Starts the stopped process again, as the program under test.
+    pub fn upgrade(&mut self) {
+        self.options.program = None;
+        self.restart();
+    }
+
     /// Asks the process to stop and waits for its end.
     pub fn stop(&mut self) -> ExitStatus {
         let ended = self.process.stop(PATIENCE);
@@ -195,16 +203,16 @@ fn spawn(
         .create(true)
         .append(true)
         .open(scratch.join(LOG));
+    let program = options.program.clone();
+    let program = program.unwrap_or_else(|| Program::Broker.path());
     let mut command = match &options.cpus {
         // Becomes the broker: the process id stays.
         Some(cpus) => {
             let mut command = Command::new("taskset");
-            command
-                .args(["--cpu-list", cpus])
-                .arg(Program::Broker.path());
+            command.args(["--cpu-list", cpus]).arg(program);
             command
         }
-        None => Command::new(Program::Broker.path()),
+        None => Command::new(program),
     };
     match &options.join {
         Some(address) => command.args(["--set", &format!("join={address}")]),

@@ -1,12 +1,17 @@
 //! Proofs that take too long for every change: `cargo xtask prove`, before a release.
 
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::{Args, ValueEnum};
 
-use crate::programs::PACKAGES;
+use crate::programs::{self, PACKAGES};
+
+/// The last release. Its clusters must upgrade one broker at a time.
+const RELEASED_COMMIT: &str = "cef6a7d";
+const RELEASED_VARIABLE: &str = "HEADWATER_RELEASED";
 
 /// Runs the named proofs, or all of them.
 #[derive(Args)]
@@ -34,6 +39,11 @@ enum Proof {
     StoreOutage,
     /// Puts three brokers through 50 faults and a rolling restart under load.
     ClusterFaults,
+    /// Runs 200 random admin operations with and without a tier, and reads all records after each.
+    AdminOperations,
+    /// Upgrades three brokers of the last release one at a time. Builds that release, unless HEADWATER_RELEASED names
+    /// a directory with its programs.
+    Upgrade,
     /// Runs all Kafka clients against three brokers, with each value of listen.kafka_brokers.
     KafkaClients,
     /// Runs Kafka's tools, Connect, Streams and MirrorMaker 2.
@@ -46,7 +56,7 @@ enum Proof {
     KafkaCost,
     /// Stops the operator after each of its calls to a scripted API server.
     OperatorCrashes,
-    /// Runs growth, upgrades, an API outage and 1,000 Topics on the Kubernetes of KUBECONFIG. Needs `cargo xtask image`.
+    /// Runs growth, upgrades, placement, lost nodes, rejected edits, an API outage and 1,000 Topics on the Kubernetes of KUBECONFIG. Needs `cargo xtask image`.
     Kubernetes,
 }
 
@@ -80,6 +90,16 @@ fn prove(proof: Proof, seeds: u64) -> Result<()> {
             let tests = ["three_brokers", "rolling_restart"];
             execute(e2e("cluster", 1).args(tests).env("HEADWATER_FAULTS", "50"))
         }
+        Proof::AdminOperations => execute(
+            e2e("cluster", 1)
+                .arg("admin::random_operations")
+                .env("HEADWATER_OPERATIONS", "200"),
+        ),
+        Proof::Upgrade => execute(
+            e2e("cluster", 1)
+                .arg("upgrade::")
+                .env(RELEASED_VARIABLE, released_programs()?),
+        ),
         Proof::KafkaClients => {
             script("clients/kafka/install")?;
             for brokers in ["all", "one"] {
@@ -96,6 +116,42 @@ fn prove(proof: Proof, seeds: u64) -> Result<()> {
         Proof::KafkaSuites => kafka_proofs(&["suites::"]),
         Proof::KafkaCost => kafka_proofs(&["cost::"]),
     }
+}
+
+/// The directory with the programs of [`RELEASED_COMMIT`].
+fn released_programs() -> Result<PathBuf> {
+    if let Some(directory) = std::env::var_os(RELEASED_VARIABLE) {
+        return Ok(std::path::absolute(directory)?);
+    }
+    let target = programs::workspace(crate::repository())?.target_directory;
+    let source = target
+        .into_std_path_buf()
+        .join(format!("released-{RELEASED_COMMIT}"));
+    std::fs::create_dir_all(&source)?;
+    let archive = source.join("source.tar");
+    let mut git = Command::new("git");
+    git.current_dir(crate::repository());
+    execute(
+        git.args(["archive", RELEASED_COMMIT, "--output"])
+            .arg(&archive),
+    )?;
+    execute(
+        Command::new("tar")
+            .arg("-xf")
+            .arg(&archive)
+            .current_dir(&source),
+    )?;
+    let mut build = cargo("build");
+    build
+        .args([
+            "--package=headwater-broker",
+            "--package=headwater-cli",
+            "--target-dir=target",
+        ])
+        .env_remove("CARGO_BUILD_TARGET")
+        .current_dir(&source);
+    execute(&mut build)?;
+    Ok(source.join("target/release"))
 }
 
 fn kafka_proofs(tests: &[&str]) -> Result<()> {

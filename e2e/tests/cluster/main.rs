@@ -4,6 +4,7 @@
 //! ends, the system hangs up on a broker that stands still.
 #![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
 
+mod admin;
 mod checker;
 mod fault;
 mod fixture;
@@ -17,6 +18,7 @@ mod reports;
 mod stage;
 mod tier_owners;
 mod topic_defaults;
+mod upgrade;
 
 use std::time::{Duration, Instant};
 

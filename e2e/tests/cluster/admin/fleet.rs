@@ -1,0 +1,155 @@
+//! Broker processes that join and leave one cluster.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use headwater_client::types::{BrokerState, Metadata, PartitionMetadata, TopicMetadata};
+use headwater_client::{Client, ClientConfig};
+use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
+use tempfile::TempDir;
+
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+pub(crate) struct Fleet {
+    /// By broker id.
+    pub(crate) brokers: BTreeMap<i32, Broker>,
+    _secret: TempDir,
+    _tier: Option<TempDir>,
+}
+
+impl Fleet {
+    /// Starts three brokers with small segments. With a tier, uploaded segments leave the brokers' disks at once.
+    pub(crate) async fn start(has_tier: bool, program: Option<PathBuf>) -> Fleet {
+        let tier = has_tier.then(|| tempfile::tempdir().unwrap());
+        let mut settings = vec![
+            "topics.segment_bytes=64KiB".to_owned(),
+            "topics.message_bytes_max=32KiB".to_owned(),
+        ];
+        if let Some(tier) = &tier {
+            settings.push(format!("tier.url=fs://{}", tier.path().display()));
+            settings.push("topics.local_retention_bytes=0".to_owned());
+        }
+        let options = BrokerOptions {
+            settings,
+            program,
+            ..BrokerOptions::default()
+        };
+        let (brokers, secret) = start_cluster(vec![options; 3]);
+        let mut fleet = Fleet {
+            brokers: BTreeMap::new(),
+            _secret: secret,
+            _tier: tier,
+        };
+        for broker in brokers {
+            fleet.add(broker).await;
+        }
+        fleet.settled(|_| true).await;
+        fleet
+    }
+
+    /// Starts an empty broker with the settings of a member.
+    pub(crate) async fn join(&mut self) {
+        let mut options = self.brokers.values().next().unwrap().options().clone();
+        let mut settings = options.settings.iter();
+        let internal = settings.find_map(|it| it.strip_prefix("listen.internal="));
+        options.join = internal.map(str::to_owned);
+        let is_own = |it: &String| it.starts_with("node_name=") || it.starts_with("listen.");
+        options.settings.retain(|it| !is_own(it));
+        let port = free_port();
+        options.settings.push(format!("node_name=broker-{port}"));
+        options
+            .settings
+            .push(format!("listen.internal=127.0.0.1:{port}"));
+        self.add(Broker::start_with(options)).await;
+    }
+
+    async fn add(&mut self, broker: Broker) {
+        let cluster = broker.client().await.admin().cluster().await.unwrap();
+        assert!(self.brokers.insert(cluster.broker_id, broker).is_none());
+    }
+
+    pub(crate) fn broker(&mut self, id: i32) -> &mut Broker {
+        self.brokers.get_mut(&id).unwrap()
+    }
+
+    /// A client that knows every broker.
+    pub(crate) async fn client(&self) -> Client {
+        let endpoints: Vec<String> = self.brokers.values().map(Broker::endpoint).collect();
+        let pause = Duration::from_millis(20);
+        let config = ClientConfig::new(endpoints.join(",")).backoff(pause, pause * 5);
+        Client::connect(config).await.unwrap()
+    }
+
+    /// Waits until every broker reports that all are live, all replicas are in sync, nothing moves, and `is_done` holds.
+    pub(crate) async fn settled(&self, is_done: impl Fn(&Metadata) -> bool) -> Metadata {
+        let mut last = Metadata::default();
+        for (id, broker) in &self.brokers {
+            let admin = broker.client().await.admin();
+            last = eventually(async || {
+                let failed = |error| format!("broker {id}: {error}");
+                let metadata = admin.metadata(&[]).await.map_err(failed)?;
+                // Includes the cluster's own topics.
+                let moving = admin.cluster().await.map_err(failed)?.partitions_moving;
+                match moving == 0 && self.is_settled(&metadata) && is_done(&metadata) {
+                    true => Ok(metadata),
+                    false => Err(format!("broker {id} has {moving} moves in {metadata:?}")),
+                }
+            })
+            .await;
+        }
+        last
+    }
+
+    fn is_settled(&self, metadata: &Metadata) -> bool {
+        let mut brokers = metadata.brokers.iter();
+        let mut partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
+        brokers.len() == self.brokers.len()
+            && brokers.all(|broker| broker.state() == BrokerState::Live)
+            && partitions.all(|partition| {
+                partition.leader >= 0
+                    && partition.moving_to.is_empty()
+                    && partition.in_sync_replicas.len() == partition.replicas.len()
+            })
+    }
+
+    /// Waits until every broker has deleted the replicas that moved away from it.
+    pub(crate) async fn moved_replicas_deleted(&self) {
+        let metadata = self.settled(|_| true).await;
+        for topic in &metadata.topics {
+            for PartitionMetadata {
+                partition,
+                replicas,
+                ..
+            } in &topic.partitions
+            {
+                for (id, broker) in self.brokers.iter().filter(|(id, _)| !replicas.contains(id)) {
+                    let path = format!("topics/{}/{partition}", topic.topic_id);
+                    eventually(async || match broker.data_dir().join(&path).exists() {
+                        true => Err(format!("broker {id} keeps {}/{partition}", topic.name)),
+                        false => Ok(()),
+                    })
+                    .await;
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn topic<'a>(metadata: &'a Metadata, name: &str) -> &'a TopicMetadata {
+    let mut topics = metadata.topics.iter();
+    topics.find(|topic| topic.name == name).expect(name)
+}
+
+/// Polls until `poll` succeeds, and panics with its last error after [`TIMEOUT`].
+pub(crate) async fn eventually<T>(poll: impl AsyncFn() -> Result<T, String>) -> T {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        match poll().await {
+            Ok(value) => return value,
+            Err(state) => assert!(Instant::now() < deadline, "after {TIMEOUT:?}: {state}"),
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}

@@ -1,0 +1,144 @@
+//! One admin operation, run to its end.
+
+use std::time::Instant;
+
+use headwater_client::types::{BrokerDuty, BrokerState, Metadata, Topic};
+use headwater_client::{Admin, Client};
+
+use super::fleet::{Fleet, eventually, topic};
+use super::records::Records;
+
+#[derive(Debug)]
+pub(crate) enum Operation {
+    Move {
+        topic: &'static str,
+        partition: usize,
+        to: Vec<i32>,
+        /// A broker that is killed and restarted right after the request.
+        kill: Option<i32>,
+    },
+    SetReplicationFactor(&'static str, usize),
+    /// Waits until the replicas that moved away are deleted, so that one that returns starts empty.
+    AwaitDeletion,
+    Append(&'static str, usize),
+    Drain(i32),
+    Undrain(i32),
+    Join,
+    Decommission(i32),
+    /// A restart by SIGTERM.
+    Restart(i32),
+    /// A restart by SIGTERM, with the program under test.
+    Upgrade(i32),
+    Kill {
+        broker: i32,
+        until_fenced: bool,
+    },
+}
+
+impl Operation {
+    /// Runs it under load, then reads every acknowledged record back.
+    pub(crate) async fn run_checked(self, fleet: &mut Fleet, records: &mut Records) {
+        eprintln!("{self:?}");
+        let (start, client) = (Instant::now(), fleet.client().await);
+        let work = async |records: &mut Records| self.run(fleet, records, &client).await;
+        records.under_load(&client, work).await;
+        let count = records.verify(&fleet.client().await).await;
+        eprintln!("    {count} records intact after {:.1?}", start.elapsed());
+    }
+
+    async fn run(&self, fleet: &mut Fleet, records: &mut Records, client: &Client) {
+        let admin = client.admin();
+        match *self {
+            Operation::Move {
+                topic,
+                partition,
+                ref to,
+                kill,
+            } => {
+                admin
+                    .move_partition(topic, partition as u32, to, false)
+                    .await
+                    .unwrap();
+                if let Some(id) = kill {
+                    fleet.broker(id).kill();
+                    fleet.broker(id).restart();
+                }
+            }
+            Operation::SetReplicationFactor(name, factor) => {
+                let topic = Topic {
+                    name: name.to_owned(),
+                    replication_factor: factor as i32,
+                    ..Topic::default()
+                };
+                admin
+                    .update_topic(topic, &["replication_factor"], false)
+                    .await
+                    .unwrap();
+            }
+            Operation::AwaitDeletion => fleet.moved_replicas_deleted().await,
+            Operation::Append(topic, count) => records.append(client, topic, count).await,
+            Operation::Drain(id) => drop(admin.drain_broker(id, false).await.unwrap()),
+            Operation::Undrain(id) => drop(admin.undrain_broker(id, false).await.unwrap()),
+            Operation::Join => fleet.join().await,
+            Operation::Decommission(id) => {
+                admin.decommission_broker(id, false).await.unwrap();
+                // Runs until it has left.
+                let _leaving = fleet.brokers.remove(&id);
+                fleet.settled(|_| true).await;
+            }
+            Operation::Restart(id) | Operation::Upgrade(id) => {
+                let ended = fleet.broker(id).stop();
+                assert!(ended.success(), "{ended}");
+                match self {
+                    Operation::Upgrade(_) => fleet.broker(id).upgrade(),
+                    _ => fleet.broker(id).restart(),
+                }
+            }
+            Operation::Kill {
+                broker,
+                until_fenced,
+            } => {
+                fleet.broker(broker).kill();
+                if until_fenced {
+                    fenced(&fleet.client().await.admin(), broker).await;
+                }
+                fleet.broker(broker).restart();
+            }
+        }
+        fleet.settled(|metadata| self.is_done(metadata)).await;
+    }
+
+    fn is_done(&self, metadata: &Metadata) -> bool {
+        let has_duty = |id: i32, duty| {
+            let mut brokers = metadata.brokers.iter();
+            brokers.any(|broker| broker.broker_id == id && broker.duty() == duty)
+        };
+        match *self {
+            Operation::Move {
+                topic: name,
+                partition,
+                ref to,
+                ..
+            } => topic(metadata, name).partitions[partition].replicas == *to,
+            Operation::SetReplicationFactor(name, factor) => {
+                let mut partitions = topic(metadata, name).partitions.iter();
+                partitions.all(|partition| partition.replicas.len() == factor)
+            }
+            Operation::Drain(id) => has_duty(id, BrokerDuty::Drained),
+            Operation::Undrain(id) => has_duty(id, BrokerDuty::Full),
+            _ => true,
+        }
+    }
+}
+
+async fn fenced(admin: &Admin, id: i32) {
+    eventually(async || {
+        let brokers = admin.brokers().await.map_err(|error| error.to_string())?;
+        let broker = brokers.iter().find(|broker| broker.broker_id == id);
+        match broker.is_some_and(|broker| broker.state() == BrokerState::Fenced) {
+            true => Ok(()),
+            false => Err(format!("not fenced: {broker:?}")),
+        }
+    })
+    .await;
+}

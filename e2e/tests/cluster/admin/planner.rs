@@ -1,0 +1,204 @@
+//! Chooses operations that the cluster must accept in its current state.
+
+use headwater_client::types::{BrokerDuty, Metadata};
+use rand::rngs::StdRng;
+use rand::seq::{IndexedRandom as _, SliceRandom as _};
+use rand::{Rng as _, SeedableRng as _};
+
+use super::fleet::topic;
+use super::operation::Operation;
+use super::records::{IDLE, TOPICS};
+
+/// Also the number of brokers that a decommission must leave undrained.
+const REPLICAS_MAX: usize = 3;
+const BROKERS_MAX: usize = 5;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Goal {
+    /// A follower of an idle partition loses its replica, and then returns as the leader.
+    Away(&'static str),
+    Back {
+        topic: &'static str,
+        before: [Option<i32>; REPLICAS_MAX],
+        awaits_deletion: bool,
+    },
+    Move,
+    RaiseFactor,
+    LowerFactor,
+    Append,
+    DrainOrUndrain,
+    Join,
+    Decommission,
+    Restart,
+    Kill,
+}
+
+/// Shuffled and drawn to its end, so that even a short run has every kind of operation.
+pub(super) const DECK: [Goal; 12] = [
+    Goal::Away(IDLE[0]),
+    Goal::Away(IDLE[1]),
+    Goal::Move,
+    Goal::Move,
+    Goal::RaiseFactor,
+    Goal::LowerFactor,
+    Goal::Append,
+    Goal::DrainOrUndrain,
+    Goal::Join,
+    Goal::Decommission,
+    Goal::Restart,
+    Goal::Kill,
+];
+
+pub(super) struct Planner {
+    rng: StdRng,
+    deck: Vec<Goal>,
+    goal: Option<Goal>,
+}
+
+impl Planner {
+    pub(super) fn new(seed: u64) -> Planner {
+        Planner {
+            rng: StdRng::seed_from_u64(seed),
+            deck: Vec::new(),
+            goal: None,
+        }
+    }
+
+    pub(super) fn draw(&mut self) {
+        if self.deck.is_empty() {
+            self.deck = DECK.to_vec();
+            self.deck.shuffle(&mut self.rng);
+        }
+        self.goal = self.deck.pop();
+    }
+
+    /// The next operation towards the drawn goal, which may need others first. `None` once it is reached.
+    pub(super) fn next(&mut self, metadata: &Metadata) -> Option<Operation> {
+        let goal = self.goal.take()?;
+        let with_duty = |duty| -> Vec<i32> {
+            let brokers = metadata
+                .brokers
+                .iter()
+                .filter(|broker| broker.duty() == duty);
+            brokers.map(|broker| broker.broker_id).collect()
+        };
+        let (mut eligible, drained) = (with_duty(BrokerDuty::Full), with_duty(BrokerDuty::Drained));
+        eligible.shuffle(&mut self.rng);
+        let any = metadata.brokers.choose(&mut self.rng).unwrap().broker_id;
+        let (name, partitions, _) = *TOPICS.choose(&mut self.rng).unwrap();
+        let factor = topic(metadata, name).partitions[0].replicas.len();
+        let add_broker = || {
+            drained
+                .first()
+                .map_or(Operation::Join, |id| Operation::Undrain(*id))
+        };
+        Some(match goal {
+            Goal::Away(_) if !drained.is_empty() => self.before(goal, add_broker()),
+            Goal::Away(name) => self.away(metadata, name, &eligible),
+            Goal::Back {
+                topic,
+                before,
+                awaits_deletion: true,
+            } => {
+                let back = Goal::Back {
+                    topic,
+                    before,
+                    awaits_deletion: false,
+                };
+                self.before(back, Operation::AwaitDeletion)
+            }
+            Goal::Back { topic, before, .. } => {
+                back(metadata, topic, before.into_iter().flatten().collect())
+            }
+            Goal::Move | Goal::RaiseFactor | Goal::LowerFactor if eligible.len() < REPLICAS_MAX => {
+                self.before(goal, add_broker())
+            }
+            Goal::Move => Operation::Move {
+                topic: name,
+                partition: self.rng.random_range(0..partitions as usize),
+                to: eligible[..factor].to_vec(),
+                kill: self.rng.random_ratio(1, 3).then_some(any),
+            },
+            Goal::RaiseFactor if factor == REPLICAS_MAX => {
+                self.before(goal, Operation::SetReplicationFactor(name, 1))
+            }
+            Goal::RaiseFactor => Operation::SetReplicationFactor(
+                name,
+                self.rng.random_range(factor + 1..=REPLICAS_MAX),
+            ),
+            Goal::LowerFactor if factor == 1 => {
+                self.before(goal, Operation::SetReplicationFactor(name, REPLICAS_MAX))
+            }
+            Goal::LowerFactor => {
+                Operation::SetReplicationFactor(name, self.rng.random_range(1..factor))
+            }
+            Goal::Append => Operation::Append(
+                IDLE.choose(&mut self.rng).unwrap(),
+                self.rng.random_range(1..200),
+            ),
+            Goal::DrainOrUndrain => drained
+                .first()
+                .map_or(Operation::Drain(any), |id| Operation::Undrain(*id)),
+            Goal::Join if metadata.brokers.len() == BROKERS_MAX => {
+                self.before(goal, Operation::Decommission(any))
+            }
+            Goal::Join => Operation::Join,
+            Goal::Decommission if eligible.len() <= REPLICAS_MAX => self.before(goal, add_broker()),
+            Goal::Decommission => Operation::Decommission(any),
+            Goal::Restart => Operation::Restart(any),
+            Goal::Kill => Operation::Kill {
+                broker: any,
+                until_fenced: self.rng.random(),
+            },
+        })
+    }
+
+    fn before(&mut self, goal: Goal, operation: Operation) -> Operation {
+        self.goal = Some(goal);
+        operation
+    }
+
+    /// Removes a follower by a move that keeps the leader, or by a lower replication factor.
+    fn away(&mut self, metadata: &Metadata, name: &'static str, eligible: &[i32]) -> Operation {
+        let partition = &topic(metadata, name).partitions[0];
+        let mut replicas = partition.replicas.clone();
+        if replicas.len() == 1 {
+            return self.before(Goal::Away(name), Operation::SetReplicationFactor(name, 2));
+        }
+        self.goal = Some(Goal::Back {
+            topic: name,
+            before: std::array::from_fn(|index| replicas.get(index).copied()),
+            awaits_deletion: self.rng.random_ratio(7, 8),
+        });
+        let spare = eligible.iter().find(|id| !replicas.contains(id));
+        let Some(spare) = spare.filter(|_| self.rng.random()) else {
+            return Operation::SetReplicationFactor(name, replicas.len() - 1);
+        };
+        replicas.sort_by_key(|id| *id != partition.leader);
+        *replicas.last_mut().unwrap() = *spare;
+        Operation::Move {
+            topic: name,
+            partition: 0,
+            to: replicas,
+            kill: None,
+        }
+    }
+}
+
+/// The broker that left takes the leader's place.
+fn back(metadata: &Metadata, name: &'static str, before: Vec<i32>) -> Operation {
+    let partition = &topic(metadata, name).partitions[0];
+    let left = before
+        .into_iter()
+        .filter(|id| !partition.replicas.contains(id));
+    let followers = partition
+        .replicas
+        .iter()
+        .filter(|id| **id != partition.leader);
+    Operation::Move {
+        topic: name,
+        partition: 0,
+        to: left.chain(followers.copied()).collect(),
+        kill: None,
+    }
+}

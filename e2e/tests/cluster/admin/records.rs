@@ -1,0 +1,146 @@
+//! The topics of the test, and every record that was acknowledged in them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use headwater_client::types::Topic;
+use headwater_client::{Client, ProducerConfig, ProducerRecord};
+use headwater_e2e::{History, read_all};
+use tokio::sync::oneshot;
+
+use super::fleet::{Fleet, TIMEOUT};
+
+/// Gets records during every operation.
+pub(crate) const BUSY: &str = "default/busy";
+/// Get records only from [`Records::append`].
+pub(crate) const IDLE: [&str; 2] = ["default/idle-pair", "default/idle-triple"];
+/// Name, partitions and initial replication factor.
+pub(crate) const TOPICS: [(&str, u32, i32); 3] = [(BUSY, 2, 3), (IDLE[0], 1, 2), (IDLE[1], 1, 3)];
+/// Enough that a new replica needs several fetches.
+pub(crate) const INITIAL_RECORDS: usize = 1_000;
+const FILLING_BYTES: usize = 1_000;
+/// Between two records of the load, so that the log stays small enough to read after each step.
+const LOAD_PAUSE: Duration = Duration::from_millis(20);
+
+#[derive(Default)]
+pub(crate) struct Records {
+    histories: BTreeMap<&'static str, History>,
+    /// Counts the producers, to make their values unique.
+    producers: usize,
+}
+
+impl Records {
+    /// Creates the topics and fills the idle ones.
+    pub(crate) async fn create(fleet: &Fleet) -> Records {
+        let client = fleet.client().await;
+        for (name, partitions, replication_factor) in TOPICS {
+            let topic = Topic {
+                name: name.to_owned(),
+                partitions: partitions as i32,
+                replication_factor,
+                ..Topic::default()
+            };
+            client.admin().create_topic_as(topic, false).await.unwrap();
+        }
+        fleet
+            .settled(|metadata| metadata.topics.len() == TOPICS.len())
+            .await;
+        let mut records = Records::default();
+        for topic in IDLE {
+            records.append(&client, topic, INITIAL_RECORDS).await;
+        }
+        records
+    }
+
+    pub(crate) async fn append(&mut self, client: &Client, topic: &'static str, count: usize) {
+        self.producers += 1;
+        let has_more = move |sent| sent < count;
+        let history = produce(
+            client.clone(),
+            topic,
+            self.producers,
+            Duration::ZERO,
+            has_more,
+        );
+        self.histories
+            .entry(topic)
+            .or_default()
+            .merge(history.await);
+    }
+
+    /// Writes to the busy topic while `work` runs, and at least once to each partition.
+    pub(crate) async fn under_load(
+        &mut self,
+        client: &Client,
+        work: impl AsyncFnOnce(&mut Records),
+    ) {
+        self.producers += 1;
+        let (running, stopped) = oneshot::channel::<()>();
+        let has_more = move |sent| sent < partitions(BUSY) || !running.is_closed();
+        let load = tokio::spawn(produce(
+            client.clone(),
+            BUSY,
+            self.producers,
+            LOAD_PAUSE,
+            has_more,
+        ));
+        work(self).await;
+        drop(stopped);
+        self.histories
+            .entry(BUSY)
+            .or_default()
+            .merge(load.await.unwrap());
+    }
+
+    /// Reads all topics from the start. Returns the number of acknowledged records.
+    pub(crate) async fn verify(&self, client: &Client) -> usize {
+        for (topic, history) in &self.histories {
+            let read = tokio::time::timeout(TIMEOUT, read_all(client, topic)).await;
+            let read = read.unwrap_or_else(|_| panic!("{topic} is not read within {TIMEOUT:?}"));
+            let faults = history.faults(&read);
+            assert!(
+                faults.is_empty(),
+                "{topic}: {} records acknowledged, {} read, {} faults: {:#?}",
+                history.acked_count(),
+                read.len(),
+                faults.len(),
+                &faults[..faults.len().min(5)]
+            );
+        }
+        self.histories.values().map(History::acked_count).sum()
+    }
+}
+
+fn partitions(topic: &str) -> usize {
+    TOPICS.iter().find(|(name, ..)| *name == topic).unwrap().1 as usize
+}
+
+/// Writes to all partitions in turn with acks=all. No record may fail.
+async fn produce(
+    client: Client,
+    topic: &'static str,
+    producer_number: usize,
+    pause: Duration,
+    has_more: impl Fn(usize) -> bool,
+) -> History {
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    let mut deliveries = Vec::new();
+    while has_more(deliveries.len()) {
+        let value = Bytes::from(format!("{producer_number}-{}", deliveries.len()));
+        let record = ProducerRecord::new(topic, value.clone())
+            .partition((deliveries.len() % partitions(topic)) as u32)
+            .header("filling", vec![b'x'; FILLING_BYTES]);
+        deliveries.push((value, producer.send(record).await.unwrap()));
+        if !pause.is_zero() {
+            tokio::time::sleep(pause).await;
+        }
+    }
+    let mut history = History::default();
+    for (value, delivery) in deliveries {
+        let stored = delivery.await;
+        let stored = stored.unwrap_or_else(|error| panic!("{value:?} for {topic} failed: {error}"));
+        history.acked(stored.partition, stored.offset.unwrap(), value);
+    }
+    history
+}

@@ -1,0 +1,167 @@
+//! Three brokers of the last release upgrade one at a time, with data, a consumer group, a tier and load.
+//!
+//! `HEADWATER_RELEASED` names the directory with that release's programs. `cargo xtask prove upgrade` builds them.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use headwater_e2e::Program;
+
+use crate::admin::fleet::{Fleet, eventually, topic};
+use crate::admin::operation::Operation;
+use crate::admin::records::{BUSY, IDLE, Records};
+
+/// The level that a cluster reaches by itself once all brokers are upgraded.
+const FEATURE_LEVEL: i32 = 7;
+/// Records that the group reads after each step.
+const GROUP_RECORDS: usize = 50;
+const REPORTS: [&str; 10] = [
+    "cluster info",
+    "cluster brokers",
+    "cluster partitions",
+    "cluster health",
+    "quorum status",
+    "topic describe busy",
+    "group describe readers",
+    "group lag readers",
+    "tier status",
+    "tier verify",
+];
+
+mod long {
+    #[tokio::test(flavor = "multi_thread")]
+    async fn three_released_brokers_upgrade_one_at_a_time() {
+        if !headwater_e2e::everything("") {
+            return;
+        }
+        match std::env::var_os("HEADWATER_RELEASED") {
+            Some(released) => super::upgrade(released.into()).await,
+            None => eprintln!("not run: needs HEADWATER_RELEASED"),
+        }
+    }
+}
+
+async fn upgrade(released: PathBuf) {
+    let mut fleet = Fleet::start(true, Some(released.join("headwater-broker"))).await;
+    let mut records = Records::create(&fleet).await;
+    let tools = [released.join("headwater"), Program::Cli.path()];
+    let mut group_offset = 0;
+    consume_as_group(&fleet, &tools[0], &mut group_offset);
+    tier_has_records(&fleet).await;
+
+    for id in fleet.brokers.keys().copied().collect::<Vec<_>>() {
+        for level in feature_levels(&fleet).await {
+            assert!(
+                level < FEATURE_LEVEL,
+                "level {level} beside a released broker"
+            );
+        }
+        Operation::Upgrade(id)
+            .run_checked(&mut fleet, &mut records)
+            .await;
+        administer(&mut fleet, &mut records, id).await;
+        for tool in &tools {
+            consume_as_group(&fleet, tool, &mut group_offset);
+            reports_work(&fleet, tool).await;
+        }
+    }
+
+    eventually(async || match feature_levels(&fleet).await {
+        levels if levels == [FEATURE_LEVEL; 3] => Ok(()),
+        levels => Err(format!("the feature levels are {levels:?}")),
+    })
+    .await;
+    for operation in [
+        Operation::Join,
+        Operation::Decommission(1),
+        Operation::Restart(2),
+    ] {
+        operation.run_checked(&mut fleet, &mut records).await;
+    }
+    consume_as_group(&fleet, &tools[1], &mut group_offset);
+}
+
+/// Copies replicas between released and upgraded brokers in both directions. Only the busy topic moves: a released
+/// leader loses the records of an idle partition whose replica leaves and returns.
+async fn administer(fleet: &mut Fleet, records: &mut Records, upgraded: i32) {
+    let ids: Vec<i32> = fleet.brokers.keys().copied().collect();
+    let next = ids[(ids.iter().position(|id| *id == upgraded).unwrap() + 1) % ids.len()];
+    let move_to = |partition, broker| Operation::Move {
+        topic: BUSY,
+        partition,
+        to: vec![broker],
+        kill: None,
+    };
+    for operation in [
+        Operation::SetReplicationFactor(BUSY, 1),
+        move_to(0, upgraded),
+        move_to(1, next),
+        move_to(0, next),
+        move_to(1, upgraded),
+        Operation::AwaitDeletion,
+        Operation::SetReplicationFactor(BUSY, 3),
+        Operation::Drain(next),
+        Operation::Append(IDLE[0], 100),
+        Operation::Undrain(next),
+    ] {
+        operation.run_checked(fleet, records).await;
+    }
+}
+
+async fn feature_levels(fleet: &Fleet) -> Vec<i32> {
+    let mut levels = Vec::new();
+    for broker in fleet.brokers.values() {
+        let cluster = broker.client().await.admin().cluster().await.unwrap();
+        levels.push(cluster.feature_level);
+    }
+    levels
+}
+
+/// Waits until an idle topic has uploaded segments, so that the upgrade finds some.
+async fn tier_has_records(fleet: &Fleet) {
+    let leader = topic(&fleet.settled(|_| true).await, IDLE[1]).partitions[0].leader;
+    let admin = fleet.brokers[&leader].client().await.admin();
+    eventually(async || match admin.tier_status(&[IDLE[1]]).await {
+        Ok(status) if status.partitions.iter().any(|it| it.tiered_segments > 0) => Ok(()),
+        status => Err(format!("nothing is uploaded: {status:?}")),
+    })
+    .await;
+}
+
+/// The group resumes exactly at its committed offset.
+fn consume_as_group(fleet: &Fleet, tool: &Path, offset: &mut usize) {
+    let endpoint = fleet.brokers.values().next().unwrap().endpoint();
+    let line = format!(
+        "consume {} -g readers --max {GROUP_RECORDS} -o template={{offset}}",
+        IDLE[1]
+    );
+    let output = run(tool, &endpoint, &line).unwrap();
+    let read: Vec<usize> = output.lines().map(|line| line.parse().unwrap()).collect();
+    assert_eq!(read, Vec::from_iter(*offset..*offset + GROUP_RECORDS));
+    *offset += GROUP_RECORDS;
+}
+
+async fn reports_work(fleet: &Fleet, tool: &Path) {
+    for broker in fleet.brokers.values() {
+        for report in REPORTS {
+            eventually(async || run(tool, &broker.endpoint(), report)).await;
+        }
+    }
+}
+
+fn run(tool: &Path, endpoint: &str, line: &str) -> Result<String, String> {
+    let home = tempfile::tempdir().unwrap();
+    let mut command = Command::new(tool);
+    command.env_clear().env("XDG_CONFIG_HOME", home.path());
+    let output = command
+        .args(["--endpoint", endpoint])
+        .args(line.split(' '))
+        .output()
+        .unwrap();
+    let [stdout, stderr] =
+        [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    match output.status.success() {
+        true => Ok(stdout.into_owned()),
+        false => Err(format!("{command:?}: {}\n{stdout}{stderr}", output.status)),
+    }
+}
