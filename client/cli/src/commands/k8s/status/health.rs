@@ -53,6 +53,7 @@ fn warning(finding: &headwater_crds::Finding) -> Finding {
         subject: finding.subject.clone(),
         message: finding.message.clone(),
         remedy: finding.remedy.clone(),
+        ..Finding::default()
     }
 }
 
