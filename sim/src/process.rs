@@ -195,6 +195,7 @@ impl Simulation {
             storage_full: self.settings.storage_full,
             wall_clock_suspect: self.settings.clock_suspect,
             cut_off: false,
+            within_grace: false,
         };
         let Some(process) = self.processes.get_mut(&id) else {
             return;

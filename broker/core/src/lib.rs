@@ -1,6 +1,7 @@
 //! Cluster logic: deterministic state machines that take time, randomness and storage as arguments.
 //!
 //! - [`group`]: consumers that share partitions, and how far they are.
+//! - [`lease`]: how long a broker may act without confirmation from the quorum.
 //! - [`metadata`]: what the cluster has agreed upon (brokers, topics, leaders), and the identity of
 //!   this broker's data directory.
 //! - [`placement`]: which brokers should hold and lead which partitions.
@@ -13,6 +14,7 @@
 
 pub mod group;
 pub mod ids;
+pub mod lease;
 pub mod limits;
 pub mod metadata;
 pub mod names;

@@ -10,6 +10,14 @@ pub const REPLICA_JOIN_MS_MAX: u64 = 1_000;
 /// A member of the in-sync set that has not stored for so many milliseconds what the leader's log had is
 /// left out: longer than a slow sync, and short enough that producers try again.
 pub const REPLICA_LAG_MS_MAX: u64 = 10_000;
+/// An `acks=all` append that is not committed within so many milliseconds fails and frees its memory:
+/// time to remove a lagging follower from the ISR, and less than the 30 s that clients wait.
+pub const APPEND_WAIT_MS_MAX: u64 = 2 * REPLICA_LAG_MS_MAX;
+/// The same without a lease. The ISR cannot shrink then, and producers should look for another leader.
+pub const APPEND_WAIT_WITHOUT_LEASE_MS_MAX: u64 = 1_000;
+/// Milliseconds after the quorum's last confirmation in which `acks=all` needs no lease: several
+/// elections. Bounded, because an operator may elect a replica outside of the ISR.
+pub const LEASE_GRACE_MS: u64 = 10_000;
 
 /// Bytes of `namespace/name`. Kafka's bound for a topic's name, so that `namespace.name` is one.
 pub const NAME_BYTES_MAX: usize = 249;

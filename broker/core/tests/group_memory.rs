@@ -26,6 +26,7 @@ const CONTEXT: TurnContext = TurnContext {
     storage_full: false,
     wall_clock_suspect: false,
     cut_off: false,
+    within_grace: false,
 };
 
 /// The answer of a coordinator whose log commits at once.

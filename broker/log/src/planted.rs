@@ -77,7 +77,7 @@ pub enum Bug {
     DivergenceIgnored,
     /// A follower is asked into the in-sync set before it has all that is committed.
     JoinsBehind,
-    /// A leader whose session is over confirms what it has taken before.
+    /// A leader whose lease has expired acknowledges as before.
     SessionIgnored,
     /// A new leader shows a high watermark that is behind what readers have seen.
     ServesAtOnce,

@@ -214,6 +214,7 @@ impl Shard {
             storage_full: self.env.storage.is_full(),
             wall_clock_suspect: self.env.clock.is_suspect(),
             cut_off: self.env.session.is_over(now.monotonic_ms),
+            within_grace: self.env.session.is_within_grace(now.monotonic_ms),
         }
     }
 

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerEpoch, BrokerId, ClusterId, IncarnationId, Peer, StorageId};
-use headwater_core::limits::QUORUM_SESSION_MS;
+use headwater_core::lease;
 use headwater_core::metadata::{
     Command, FEATURE_LEVEL, FormCluster, Format, Identity, LocalBackend, RegisterBroker,
 };
@@ -80,6 +80,8 @@ pub(super) struct Process {
     pub(super) quorum: Quorum,
     /// When it sent the last message that the quorum has surely got, by its own clock.
     pub(super) confirmed_ms: u64,
+    /// The highest `confirmed_ms` so far. That one drops to 0 in an election.
+    pub(super) last_confirmed_ms: u64,
     /// A newer image is to be carried out.
     pub(super) has_news: bool,
     /// Its registration and its logs, once the metadata know of this start.
@@ -165,8 +167,7 @@ impl Process {
 
     /// Whether the quorum may have given it up: some time before that does, as no two clocks run alike.
     pub(super) fn is_cut_off(&self, now_ms: u64) -> bool {
-        let silent_ms = self.now(now_ms).monotonic_ms - self.confirmed_ms;
-        silent_ms >= QUORUM_SESSION_MS - QUORUM_SESSION_MS / 6
+        lease::is_expired(self.confirmed_ms, self.now(now_ms).monotonic_ms)
     }
 
     pub(super) fn turn_context(&self, now_ms: u64) -> TurnContext {
@@ -175,6 +176,10 @@ impl Process {
             storage_full: false,
             wall_clock_suspect: false,
             cut_off: self.is_cut_off(now_ms),
+            within_grace: lease::is_within_grace(
+                self.last_confirmed_ms,
+                self.now(now_ms).monotonic_ms,
+            ),
         }
     }
 
@@ -269,6 +274,7 @@ impl Simulation {
             incarnation,
             quorum: quorum.expect("what was promised can be read"),
             confirmed_ms: 0,
+            last_confirmed_ms: 0,
             has_news: false,
             open: None,
             stopping_since_ms: None,

@@ -2,7 +2,7 @@
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{ChangeInSync, Command, InSyncChange};
-use headwater_core::replica::{Input, Outcome, Output, ProposedInSync, Refusal, Ticket};
+use headwater_core::replica::{Acks, Input, Outcome, Output, ProposedInSync, Refusal, Ticket};
 use headwater_log::PartitionKey;
 
 use super::broker::Process;
@@ -103,8 +103,9 @@ impl Simulation {
             Outcome::StartMoved(start) => start,
         });
         if let Ok(offset) = &result {
+            // `Check::confirmed` verifies that an `acks=all` batch is committed, with a lease or without.
             assert!(
-                !is_cut_off,
+                !is_cut_off || produce.acks == Acks::All,
                 "{process_id} confirms {offset} of {key:?}, and its session is over"
             );
             self.check.confirmed(process_id, epoch, &produce, *offset);

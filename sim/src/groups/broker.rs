@@ -200,6 +200,7 @@ impl Simulation {
             storage_full: self.broker.storage_full,
             wall_clock_suspect: false,
             cut_off: false,
+            within_grace: false,
         }
     }
 

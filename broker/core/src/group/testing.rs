@@ -104,6 +104,7 @@ impl Bench {
             storage_full: false,
             wall_clock_suspect: false,
             cut_off: false,
+            within_grace: false,
         };
         let topology = Arc::new(topology(topics));
         let replay = Replay::new(Offset::ZERO);

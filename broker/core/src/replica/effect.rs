@@ -155,9 +155,11 @@ pub struct TurnContext {
     pub storage_full: bool,
     /// The wall clock cannot be trusted for time retention at present.
     pub wall_clock_suspect: bool,
-    /// The quorum has not heard this broker for so long that others may lead in its place: it takes
-    /// no records and confirms none.
+    /// The quorum has not heard this broker for so long that others may lead in its place: its lease
+    /// has expired.
     pub cut_off: bool,
+    /// The quorum's last confirmation is recent enough for `acks=all` appends despite `cut_off`.
+    pub within_grace: bool,
 }
 
 /// The in-sync set that a leader asks the metadata for.
@@ -309,11 +311,11 @@ pub enum Refusal {
     /// The data directory failed before anything was written.
     #[error("storage has failed")]
     StorageFailed,
-    /// The batch may or may not survive: storage failed after it was written, or another broker has
-    /// taken over.
+    /// The batch may or may not survive: storage failed after it was written, another broker has
+    /// taken over, or the in-sync replicas did not confirm it.
     #[error(
-        "storage failed or the leader changed while the batch was in flight; the batch may or may \
-         not be stored"
+        "storage failed, the leader changed or too few replicas confirmed the batch in time; the \
+         batch may or may not be stored"
     )]
     OutcomeUnknown,
 }

@@ -8,6 +8,7 @@
 mod append;
 mod duplicate;
 mod in_sync;
+mod lease;
 mod order;
 mod waiting;
 
@@ -36,6 +37,8 @@ pub(super) struct Leader {
     /// Appends that wait for the epochs file to name the present epoch, durably.
     epoch_pending: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
+    /// The log end when followers last failed to confirm an append without the lease.
+    stalled_end: Offset,
     windows: OrderWindows,
     /// Delete-records requests that wait for the new log start to be durable.
     pending_starts: VecDeque<(Offset, Ticket)>,
@@ -49,6 +52,7 @@ impl Leader {
             found_end,
             epoch_pending: None,
             waiting: WaitingAppends::default(),
+            stalled_end: Offset::ZERO,
             windows: OrderWindows::default(),
             pending_starts: VecDeque::new(),
         }
@@ -93,8 +97,16 @@ impl Leader {
     }
 
     /// Answers what has become durable, and asks for a sync if something still waits for one.
-    pub(super) fn complete(&mut self, local: &mut LocalLog, outputs: &mut Vec<Output>) {
+    pub(super) fn complete(
+        &mut self,
+        local: &mut LocalLog,
+        context: &TurnContext,
+        outputs: &mut Vec<Output>,
+    ) {
+        // The ISR may have shrunk in this turn.
+        self.enforce_lease(local, context, outputs);
         self.advance(local);
+        self.fail_overdue(local, context, outputs);
         let (stored_end, high_watermark) = (local.stored_end(), local.high_watermark);
         let waiting = &mut self.waiting;
         let some_wait = waiting.answer_up_to(stored_end, high_watermark, outputs);

@@ -36,7 +36,6 @@ pub use effect::{
     Ticket, TurnContext,
 };
 pub use fetch::{Diverged, Fetch, Records};
-use headwater_log::planted::{self, Bug};
 use headwater_log::{Log, LogError, LogView, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -94,10 +93,8 @@ impl Replica {
         inputs: impl IntoIterator<Item = Input>,
     ) -> Vec<Output> {
         let mut outputs = Vec::new();
-        if planted::instead(Bug::SessionIgnored, context.cut_off, false)
-            && let Role::Leader(leader) = &mut self.role
-        {
-            leader.give_up(&Refusal::NotLeader, &mut outputs);
+        if let Role::Leader(leader) = &mut self.role {
+            leader.enforce_lease(&self.local, context, &mut outputs);
         }
         for input in inputs {
             self.apply(context, input, &mut outputs);
@@ -109,7 +106,7 @@ impl Replica {
         }
         let mut fetch = None;
         match &mut self.role {
-            Role::Leader(leader) => leader.complete(&mut self.local, &mut outputs),
+            Role::Leader(leader) => leader.complete(&mut self.local, context, &mut outputs),
             Role::Follower(follower) => {
                 follower.finish(&self.local, &mut outputs);
                 fetch = follower.fetch(&self.local);
@@ -178,7 +175,7 @@ impl Replica {
             }
             (Input::Abandon, _) => local.failed = true,
 
-            (Input::Append(append), Role::Leader(leader)) if may_change => {
+            (Input::Append(append), Role::Leader(leader)) if !local.is_behind_tier() => {
                 leader.append(local, context, append, outputs);
             }
             (Input::DeleteRecords { ticket, before }, Role::Leader(leader)) if may_change => {

@@ -4,6 +4,7 @@ mod duplicate;
 mod follower;
 mod in_sync;
 mod tier;
+mod waiting;
 
 use std::sync::Arc;
 
@@ -29,6 +30,7 @@ struct Bench {
     storage_full: bool,
     wall_clock_suspect: bool,
     cut_off: bool,
+    within_grace: bool,
     partition_epoch: u32,
     /// The in-sync set that the metadata was last asked for.
     asked: Option<ProposedInSync>,
@@ -91,6 +93,7 @@ impl Bench {
             storage_full: false,
             wall_clock_suspect: false,
             cut_off: false,
+            within_grace: false,
             partition_epoch: 0,
             asked: None,
             next_ticket: 0,
@@ -103,6 +106,7 @@ impl Bench {
             storage_full: self.storage_full,
             wall_clock_suspect: self.wall_clock_suspect,
             cut_off: self.cut_off,
+            within_grace: self.within_grace,
         };
         let outputs = self.replica.turn(&context, inputs);
         let publishes = |output: &Output| matches!(output, Output::Published);

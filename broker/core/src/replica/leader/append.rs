@@ -4,7 +4,7 @@ use headwater_log::{Appended, ProducerCheck};
 
 use super::Leader;
 use super::duplicate::{check_forgotten, is_sent_again};
-use crate::limits::PRODUCER_BATCHES_UNACKED_MAX;
+use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
 use crate::replica::effect::{Acks, Append, Outcome, Output, Refusal, TurnContext};
 use crate::replica::local::LocalLog;
 
@@ -16,6 +16,10 @@ impl Leader {
         append: Append,
         outputs: &mut Vec<Output>,
     ) {
+        if !self.may_acknowledge(local, context, append.acks) {
+            outputs.push(Output::Complete(append.ticket, Err(Refusal::NotLeader)));
+            return;
+        }
         if let Some(waiting) = &mut self.epoch_pending {
             waiting.push_back(append);
             return;
@@ -29,9 +33,23 @@ impl Leader {
         if let (Ok(_), Some(order)) = (&result, append.order) {
             self.windows.advance(order);
         }
-        let producer_id = append.batch.header().producer.map(|producer| producer.id);
+        self.waiting.push(&append, result, context.now, outputs);
+    }
+
+    /// Fails uncommitted `acks=all` appends that are past their deadline, and all of them if the ISR is too small to commit.
+    /// Their batches stay in the log, so an idempotent retry is recognised.
+    pub(super) fn fail_overdue(
+        &mut self,
+        local: &LocalLog,
+        context: &TurnContext,
+        outputs: &mut Vec<Output>,
+    ) {
+        let wait_ms_max = match self.in_sync.count() < local.config.min_in_sync {
+            true => 0,
+            false => APPEND_WAIT_MS_MAX,
+        };
         self.waiting
-            .push(append.ticket, append.acks, result, producer_id, outputs);
+            .expire(local.high_watermark, context.now, wait_ms_max, outputs);
     }
 
     /// The epochs file is as it was asked for: what has waited for it can be appended.

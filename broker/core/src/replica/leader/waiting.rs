@@ -3,10 +3,11 @@
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
 
+use headwater_log::Now;
 use headwater_record::Offset;
 
 use crate::limits::PRODUCER_BATCHES_UNACKED_MAX;
-use crate::replica::effect::{Acks, Outcome, Output, Refusal, Ticket};
+use crate::replica::effect::{Acks, Append, Outcome, Output, Refusal, Ticket};
 
 /// An append that was judged. Refusals wait in the same line, so that answers leave in the order in
 /// which the batches came.
@@ -17,6 +18,20 @@ struct Waiting {
     needs: Offset,
     /// Whose count of unanswered batches goes down with the answer.
     producer_id: Option<i64>,
+    /// By the monotonic clock.
+    since_ms: u64,
+}
+
+impl Waiting {
+    fn waited_ms(&self, now: Now) -> u64 {
+        now.monotonic_ms.saturating_sub(self.since_ms)
+    }
+
+    /// Turns a written batch into an unknown outcome. A refusal stays what it is.
+    fn unconfirmed(self) -> Waiting {
+        let result = self.result.and(Err(Refusal::OutcomeUnknown));
+        Waiting { result, ..self }
+    }
 }
 
 /// Appends that wait for durability, oldest first, by what they wait for.
@@ -38,10 +53,9 @@ impl WaitingAppends {
     /// Takes a judged append; one that asks for no acknowledgement is answered at once.
     pub(super) fn push(
         &mut self,
-        ticket: Ticket,
-        acks: Acks,
+        append: &Append,
         result: Result<Outcome, Refusal>,
-        producer_id: Option<i64>,
+        now: Now,
         outputs: &mut Vec<Output>,
     ) {
         let needs = match &result {
@@ -49,17 +63,19 @@ impl WaitingAppends {
             Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
             Err(_) => Offset::ZERO,
         };
-        let producer_id = producer_id.filter(|_| result.is_ok());
+        let producer = append.batch.header().producer.filter(|_| result.is_ok());
+        let producer_id = producer.map(|producer| producer.id);
         if let Some(id) = producer_id {
             *self.unanswered.entry(id).or_default() += 1;
         }
         let waiting = Waiting {
-            ticket,
+            ticket: append.ticket,
             result,
             needs,
             producer_id,
+            since_ms: now.monotonic_ms,
         };
-        match acks {
+        match append.acks {
             Acks::None => self.answer(waiting, outputs),
             Acks::Leader => self.leader.push_back(waiting),
             Acks::All => self.all.push_back(waiting),
@@ -97,11 +113,37 @@ impl WaitingAppends {
 
     /// Nobody is told any more that anything is stored.
     pub(super) fn give_up(&mut self, outputs: &mut Vec<Output>) {
-        self.unanswered.clear();
-        let waiting = self.leader.drain(..).chain(self.all.drain(..));
-        outputs.extend(waiting.map(|waiting| {
-            let result = waiting.result.and(Err(Refusal::OutcomeUnknown));
-            Output::Complete(waiting.ticket, result)
-        }));
+        self.fail_acks_leader(outputs);
+        while let Some(waiting) = self.all.pop_front() {
+            self.answer(waiting.unconfirmed(), outputs);
+        }
+    }
+
+    pub(super) fn fail_acks_leader(&mut self, outputs: &mut Vec<Output>) {
+        while let Some(waiting) = self.leader.pop_front() {
+            self.answer(waiting.unconfirmed(), outputs);
+        }
+    }
+
+    /// The age of the oldest `acks=all` append.
+    pub(super) fn longest_wait_ms(&self, now: Now) -> u64 {
+        self.all.front().map_or(0, |oldest| oldest.waited_ms(now))
+    }
+
+    /// Answers the `acks=all` appends that have waited for `wait_ms_max`, whether they are committed or not.
+    pub(super) fn expire(
+        &mut self,
+        high_watermark: Offset,
+        now: Now,
+        wait_ms_max: u64,
+        outputs: &mut Vec<Output>,
+    ) {
+        let is_due = |next: &mut Waiting| next.waited_ms(now) >= wait_ms_max;
+        while let Some(waiting) = self.all.pop_front_if(is_due) {
+            match waiting.needs <= high_watermark {
+                true => self.answer(waiting, outputs),
+                false => self.answer(waiting.unconfirmed(), outputs),
+            }
+        }
     }
 }

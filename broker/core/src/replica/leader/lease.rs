@@ -1,0 +1,45 @@
+//! Appends without a lease from the quorum.
+//!
+//! An `acks=all` append is acknowledged once every ISR member has stored it under this leader epoch. A clean election picks
+//! one of those members, which stops fetching then. So a deposed leader acknowledges nothing that its successor lacks, as
+//! long as the ISR holds a follower. Weaker acknowledgements have no such witness and need the lease.
+
+use headwater_log::planted::{self, Bug};
+
+use super::Leader;
+use crate::limits::APPEND_WAIT_WITHOUT_LEASE_MS_MAX;
+use crate::replica::effect::{Acks, Output, Refusal, TurnContext};
+use crate::replica::local::LocalLog;
+
+impl Leader {
+    pub(super) fn may_acknowledge(
+        &self,
+        local: &LocalLog,
+        context: &TurnContext,
+        acks: Acks,
+    ) -> bool {
+        let has_lease = planted::instead(Bug::SessionIgnored, !context.cut_off, true);
+        let has_witness = self.in_sync.count() >= local.config.min_in_sync.max(2)
+            && local.high_watermark >= self.stalled_end;
+        has_lease || (acks == Acks::All && context.within_grace && has_witness)
+    }
+
+    /// Fails the waiting requests that may not be acknowledged any more.
+    pub(in crate::replica) fn enforce_lease(
+        &mut self,
+        local: &LocalLog,
+        context: &TurnContext,
+        outputs: &mut Vec<Output>,
+    ) {
+        if self.may_acknowledge(local, context, Acks::Leader) {
+            return;
+        }
+        if self.waiting.longest_wait_ms(context.now) > APPEND_WAIT_WITHOUT_LEASE_MS_MAX {
+            self.stalled_end = local.log.end();
+        }
+        match self.may_acknowledge(local, context, Acks::All) {
+            true => self.waiting.fail_acks_leader(outputs),
+            false => self.give_up(&Refusal::NotLeader, outputs),
+        }
+    }
+}
