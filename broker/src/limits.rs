@@ -134,6 +134,13 @@ pub const DEADLINE_MARGIN: Duration = Duration::from_millis(50);
 /// How long a client should wait before it connects again to a broker that stops.
 pub const DRAIN_RECONNECT: Duration = Duration::from_millis(500);
 
+/// Pause between two checks of a broker by itself.
+pub const MONITOR_INTERVAL: Duration = Duration::from_millis(500);
+/// Size of a network probe: several packets, even with jumbo frames.
+pub const PROBE_BYTES: usize = 32 << 10;
+/// Time for a network probe, including its connection. Two of them must end well within the ISR's lag limit.
+pub const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
+
 /// How often a broker looks for replicas to repair.
 pub const REPAIR_INTERVAL: Duration = Duration::from_secs(1);
 

@@ -148,6 +148,17 @@ impl Peers {
         if let Some(channel) = channels.get(&key) {
             return Some(channel.clone());
         }
+        let channel = self.open(address)?;
+        channels.insert(key, channel.clone());
+        Some(channel)
+    }
+
+    /// A connection for one caller alone, so that a stalled probe blocks no other traffic.
+    pub(crate) fn connect_anew(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
+        self.open(image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?)
+    }
+
+    fn open(&self, address: &str) -> Option<PeerChannel> {
         let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
         let channel = endpoint
             .connect_timeout(PEER_CONNECT_TIMEOUT)
@@ -158,9 +169,7 @@ impl Peers {
             .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
             .connect_lazy();
         let show = ShowSecret(self.secret.clone(), self.cluster.clone());
-        let channel = InterceptedService::new(channel, show);
-        channels.insert(key, channel.clone());
-        Some(channel)
+        Some(InterceptedService::new(channel, show))
     }
 }
 

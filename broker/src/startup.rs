@@ -9,6 +9,7 @@ mod findings;
 mod form;
 mod join;
 mod listen;
+mod monitor;
 mod registration;
 mod replicas;
 mod running;

@@ -1,5 +1,6 @@
 //! The data directory's state, shared by all who write to it: well, full, or failed for good.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
@@ -132,6 +133,22 @@ impl Storage {
             .fetch_sub(copied_bytes, Ordering::SeqCst);
         self.set_full(full);
         Ok(())
+    }
+
+    /// Writes and syncs one byte, so that the caller sees whether the disk responds. Blocks.
+    pub fn probe(&self) {
+        let (disk, path) = (&self.log.disk, Path::new("probe"));
+        // Only the time matters. Other writes report a full disk or a lack of file descriptors.
+        let Ok(file) = disk.open(path, true) else {
+            return;
+        };
+        if file.write_at(&[&[0]], 0).is_ok()
+            && let Err(error) = file.sync()
+            && !headwater_log::is_full(&error)
+        {
+            self.fail_with(&format!("cannot sync the file probe: {error}"));
+        }
+        drop(disk.remove_file(path));
     }
 
     /// Refuses or takes records from now on, and says so if that is new.

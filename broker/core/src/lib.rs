@@ -17,6 +17,7 @@ pub mod ids;
 pub mod lease;
 pub mod limits;
 pub mod metadata;
+pub mod monitor;
 pub mod names;
 pub mod placement;
 pub mod quorum;

@@ -19,6 +19,24 @@ pub const APPEND_WAIT_WITHOUT_LEASE_MS_MAX: u64 = 1_000;
 /// elections. Bounded, because an operator may elect a replica outside of the ISR.
 pub const LEASE_GRACE_MS: u64 = 10_000;
 
+/// A disk probe, or most followers, without progress for this long make a broker impaired. Half of [`REPLICA_LAG_MS_MAX`], so
+/// that the leader hands over before it shrinks the ISR.
+pub const STALL_MS: u64 = REPLICA_LAG_MS_MAX / 2;
+/// A leader probes its network once commits have waited this long for a follower.
+pub const PROBE_LAG_MS: u64 = 2_000;
+/// Failed network probes in a row that make a leader with lagging followers impaired. One may be a pause of the process.
+pub const PROBE_FAILURES_MIN: u32 = 2;
+/// Brokers that one network probe goes to. Its cost must not grow with the cluster.
+pub const PROBE_PEERS_MAX: usize = 3;
+/// All probes must pass for this long before a fault counts as over. A lossy link lets single ones pass.
+pub const PROBES_PASSED_MS: u64 = 4_000;
+/// Time from the end of a fault until the broker may lead again. It doubles with each relapse.
+pub const RECOVERING_MS_MIN: u64 = 10_000;
+/// The bound of that time. A broker that stays sound for this long starts over at [`RECOVERING_MS_MIN`].
+pub const RECOVERING_MS_MAX: u64 = 30 * 60 * 1_000;
+/// A broker reclaims its leaderships once it has been live for this long, so that one in a crash loop gets none.
+pub const RECLAIM_DELAY_MS: u64 = 15_000;
+
 /// Bytes of `namespace/name`. Kafka's bound for a topic's name, so that `namespace.name` is one.
 pub const NAME_BYTES_MAX: usize = 249;
 /// Bytes of a namespace: a DNS label (RFC 1123), as Kubernetes has it.

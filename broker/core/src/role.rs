@@ -3,7 +3,7 @@
 use headwater_record::LeaderEpoch;
 
 use crate::ids::{BrokerId, Peer};
-use crate::metadata::{Image, Partition};
+use crate::metadata::{Broker, Image, Partition};
 use crate::replica::Input;
 
 /// What a replica is there for.
@@ -52,8 +52,11 @@ impl Role {
                 .unwrap_or_default(),
         };
         let is_live = |broker| {
-            let is_up = image.broker(broker).is_some_and(|known| !known.fenced);
-            is_up && !partition.offline.contains(&broker)
+            // Eligible replicas exist only while the ISR is too small. It then needs impaired brokers too.
+            let may_join = |known: &Broker| !known.is_impaired() || !partition.eligible.is_empty();
+            let known = image.broker(broker);
+            known.is_some_and(|known| !known.fenced && may_join(known))
+                && !partition.offline.contains(&broker)
         };
         let others = partition.replicas.iter().copied();
         let others = others.filter(|broker| *broker != own && !partition.isr.contains(broker));

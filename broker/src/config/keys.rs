@@ -277,6 +277,18 @@ const BEHIND_TOPICS: &[Key] = &[
         help: "Time that a new Kafka group waits for more members before its first rebalance.",
     },
     Key {
+        name: "replication.reclaim_leadership",
+        default: "true",
+        form: Some(Form::Switch),
+        help: "Take back the partitions whose preferred leader this broker is, after a restart or fault.",
+    },
+    Key {
+        name: "replication.move_bytes_per_second",
+        default: "100MiB",
+        form: Some(Form::Size(64 * KIB, TIB)),
+        help: "Maximum rate at which this broker sends existing records to the new replicas of moves.",
+    },
+    Key {
         name: "limits.connections_max",
         default: "2000",
         form: Some(Form::Count(1, 1_000_000)),

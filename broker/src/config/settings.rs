@@ -45,6 +45,10 @@ pub struct Settings {
     pub offsets_retention: Duration,
     /// How long the first members of a classic group wait for others.
     pub first_rebalance_delay: Duration,
+    /// Whether the broker takes back the partitions whose preferred leader it is.
+    pub reclaim_leadership: bool,
+    /// Rate limit for the backlog that it sends to the new replicas of moves.
+    pub move_bytes_per_second: u64,
     /// Bounds on what clients can ask for.
     pub limits: Limits,
     /// The memory limit, divided.

@@ -65,6 +65,9 @@ findings! {
     BrokerFenced "BROKER_FENCED" Warning,
         "A broker has missed its heartbeats. It leads no partitions.",
         "restart it if it is down, otherwise check its log, disk and network; only if its disk is lost, run `headwater broker replace`";
+    BrokerImpaired "BROKER_IMPAIRED" Warning,
+        "A broker is live but cannot take writes. Other brokers lead its partitions where they can.",
+        "check that broker's disk and network, including the MTU; it returns by itself";
     BrokerDrained "BROKER_DRAINED" Info,
         "A broker is drained or being decommissioned.",
         "run `headwater broker undrain` to return it to service";

@@ -43,7 +43,7 @@ use crate::limits::{
 use crate::metadata::MetadataHandle;
 use crate::net::{Incoming, Places};
 use crate::peers::{Peers, Traffic};
-use crate::replication::Leaders;
+use crate::replication::{Leaders, MoveThrottle};
 use crate::secret::Secret;
 use crate::standing::{Admission, Member, Standing, Station};
 
@@ -163,6 +163,7 @@ fn services_of(broker: Arc<Broker>, unserved: watch::Receiver<bool>) -> Routes {
         registry: broker.registry.clone(),
         memory: broker.memory.peers.clone(),
         clock: broker.clock.clone(),
+        throttle: MoveThrottle::new(broker.settings.move_bytes_per_second),
         unserved: unserved.clone(),
     };
     let forwarded = ForwardServer {

@@ -1,8 +1,10 @@
 //! What a storage thread is told.
 
 use std::sync::{Arc, mpsc};
+use std::time::Duration;
 
 use headwater_core::ids::Peer;
+use headwater_core::monitor::FollowerLags;
 use headwater_core::replica::{Append, Fetch, Input, Replica, ReplicaConfig};
 use headwater_core::role::Role;
 use headwater_log::{LogError, PartitionKey, RecoveryReport};
@@ -66,6 +68,8 @@ pub enum Message {
     To(PartitionKey, Input),
     /// Look at a replica, if it is here.
     Look(PartitionKey, Box<dyn FnOnce(&Replica) + Send>),
+    /// Report the state of followers and of the syncer.
+    Survey(oneshot::Sender<Survey>),
     /// From the syncer.
     RoundDone(RoundDone),
     /// From another shard: the data directory has failed.
@@ -75,6 +79,14 @@ pub enum Message {
         /// The first error, if any.
         done: oneshot::Sender<Result<(), LogError>>,
     },
+}
+
+/// The response to [`Message::Survey`].
+pub struct Survey {
+    /// The followers of the partitions that the shard leads.
+    pub followers: FollowerLags,
+    /// Age of the running sync round; zero without one.
+    pub syncing_for: Duration,
 }
 
 /// Room for one message of a leader, shared by the partitions that it is about.

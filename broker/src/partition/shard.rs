@@ -7,6 +7,7 @@
 mod cutting;
 mod followed;
 mod opening;
+mod survey;
 #[cfg(test)]
 mod tests;
 
@@ -42,6 +43,7 @@ pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> 
         touched: Vec::new(),
         round: Round::default(),
         round_running: false,
+        round_started: Instant::now(),
         unsynced: Vec::new(),
         reclaim: Vec::new(),
         replicating: Vec::new(),
@@ -85,6 +87,7 @@ struct Shard {
     /// What the syncer gets next, besides the sync jobs.
     round: Round,
     round_running: bool,
+    round_started: Instant,
     /// Partitions that asked for a sync.
     unsynced: Vec<PartitionKey>,
     /// Partitions with segments to unlink.
@@ -185,6 +188,7 @@ impl Shard {
                     look(&slot.replica);
                 }
             }
+            Message::Survey(reply) => drop(reply.send(self.survey())),
             Message::RoundDone(done) => self.round_done(done, stop.is_some()),
             Message::StorageFailed => self.storage_failed(),
             Message::Stop { done } => *stop = Some(done),
@@ -307,6 +311,7 @@ impl Shard {
         }
         if !self.round.is_empty() {
             self.round_running = true;
+            self.round_started = Instant::now();
             self.syncer.send(std::mem::take(&mut self.round));
         }
     }

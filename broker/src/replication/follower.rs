@@ -101,6 +101,7 @@ impl Followers {
         let first = v1::ReplicateRequest {
             follower: Some(follower),
             fetches: Vec::new(),
+            padding: Default::default(),
         };
         drop(requests.try_send(first));
         let body = ReceiverStream::new(body);
@@ -163,6 +164,7 @@ async fn say(
         place.send(v1::ReplicateRequest {
             follower: None,
             fetches: news.iter().map(wire::fetch).collect(),
+            padding: Default::default(),
         });
     }
 }

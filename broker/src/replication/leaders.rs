@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_core::ids::ClusterId;
 use tokio::sync::watch;
 
+use super::throttle::MoveThrottle;
 use crate::clock::Clock;
 use crate::memory::Peers;
 use crate::partition::registry::Registry;
@@ -22,6 +23,8 @@ pub struct Leaders {
     pub memory: Peers,
     /// Says when records were there at the latest.
     pub clock: Clock,
+    /// Shared by all moves that copy from this broker.
+    pub throttle: MoveThrottle,
     /// Turns true when this broker serves no client any more: streams end.
     pub unserved: watch::Receiver<bool>,
 }

@@ -13,13 +13,16 @@ mod follower;
 mod in_sync;
 mod leaders;
 pub mod log_ends;
+pub mod probe;
 mod service;
 mod session;
 #[cfg(test)]
 mod tests;
+mod throttle;
 mod wire;
 
 pub use fetches::Fetches;
 pub use follower::{Connect, Followers};
 pub use in_sync::InSyncProposals;
 pub use leaders::Leaders;
+pub use throttle::MoveThrottle;

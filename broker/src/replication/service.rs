@@ -58,7 +58,12 @@ impl Leaders {
                 drop(asks.send(Err(status)).await);
             }
         });
-        let session = Session::new(self, asked, AbortOnDropHandle::new(reading));
+        let session = Session::new(
+            self,
+            follower.broker,
+            asked,
+            AbortOnDropHandle::new(reading),
+        );
         let answers = streams::unfold(session, |mut session| async {
             let answer = session.next().await?;
             Some((answer, session))

@@ -6,6 +6,7 @@
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 
+use headwater_core::ids::BrokerId;
 use headwater_core::replica::{Diverged, Fetch};
 use headwater_log::{LogError, LogView, PartitionKey, ReadSlice};
 use headwater_proto::internal::v1;
@@ -17,6 +18,7 @@ use tonic::Status;
 
 use super::fetches::Said;
 use super::leaders::Leaders;
+use super::throttle::MoveThrottle;
 use super::wire;
 use crate::limits::{
     FETCH_STARVED_BYTES, REPLICATION_BYTES, REPLICATION_HIGH_WATERMARK_DELAY,
@@ -29,6 +31,7 @@ use crate::partition::wait::Waiter;
 /// The answers to one follower's broker.
 pub(super) struct Session {
     leaders: Arc<Leaders>,
+    follower: BrokerId,
     asked: mpsc::Receiver<Result<Vec<Said>, Status>>,
     /// Ends with the session.
     _reading: AbortOnDropHandle<()>,
@@ -64,6 +67,8 @@ struct Place {
     told: (Offset, Offset),
     /// Its records cannot be read, and that was logged.
     has_failed: bool,
+    /// The log end when the follower began to copy for a move.
+    backlog_end: Option<Offset>,
 }
 
 /// What a partition has for a follower.
@@ -81,6 +86,7 @@ enum News {
 impl Session {
     pub(super) fn new(
         leaders: Arc<Leaders>,
+        follower: BrokerId,
         asked: mpsc::Receiver<Result<Vec<Said>, Status>>,
         reading: AbortOnDropHandle<()>,
     ) -> Session {
@@ -88,6 +94,7 @@ impl Session {
             added: leaders.registry.watch_added(),
             unserved: leaders.unserved.clone(),
             leaders,
+            follower,
             asked,
             _reading: reading,
             places: HashMap::new(),
@@ -187,6 +194,7 @@ impl Session {
                 is_watched: false,
                 told: (Offset::ZERO, Offset::ZERO),
                 has_failed: false,
+                backlog_end: None,
             },
         );
         self.ready.push_back(number);
@@ -246,11 +254,23 @@ impl Session {
             }
             News::Records => {
                 let view = &published.as_ref()?.view;
+                let leaders = &self.leaders;
+                let is_move = MoveThrottle::applies(&(leaders.image)(), place.key, self.follower);
+                place.backlog_end = is_move.then(|| place.backlog_end.unwrap_or(view.end()));
+                let is_backlog = place.backlog_end.is_some_and(|end| fetch.from < end);
+                let throttled_ms = is_backlog.then(|| leaders.clock.now().monotonic_ms);
+                if throttled_ms.is_some_and(|now_ms| !leaders.throttle.has_budget(now_ms)) {
+                    self.tell_later(number);
+                    return None;
+                }
                 read(view.clone(), fetch.from, bytes_max)
                     .await
                     .map(|slice| {
                         append_time_ms = view.latest_append_ms(slice.next_offset);
                         batches = slice.bytes;
+                        if let Some(now_ms) = throttled_ms {
+                            leaders.throttle.charge(batches.len(), now_ms);
+                        }
                     })
             }
         };

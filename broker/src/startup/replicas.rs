@@ -20,6 +20,7 @@ pub(super) async fn run(
     };
     let own = broker.identity.broker_id;
     let metadata = broker.metadata.clone();
+    let monitor = super::monitor::run(broker.clone(), peers.clone());
     let followers = Followers {
         cluster: broker.identity.cluster_id,
         own,
@@ -33,6 +34,7 @@ pub(super) async fn run(
     tokio::select! {
         () = followers.run(stopped) => {}
         () = replication.in_sync.run(own, broker.metadata.clone()) => {}
+        () = monitor => {}
         () = log_ends::run(broker.clone()) => {}
     }
 }

@@ -2920,6 +2920,9 @@ pub struct ReplicateRequest {
     /// What it needs of partitions.
     #[prost(message, repeated, tag = "2")]
     pub fetches: ::prost::alloc::vec::Vec<ReplicateFetch>,
+    /// Ignored. A broker sends it to test whether large messages arrive.
+    #[prost(bytes = "bytes", tag = "15")]
+    pub padding: ::prost::bytes::Bytes,
 }
 /// Who follows.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

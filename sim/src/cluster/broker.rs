@@ -9,6 +9,7 @@ use headwater_core::lease;
 use headwater_core::metadata::{
     Command, FEATURE_LEVEL, FormCluster, Format, Identity, LocalBackend, RegisterBroker,
 };
+use headwater_core::monitor::Monitor;
 use headwater_core::quorum::Quorum;
 use headwater_core::replica::TurnContext;
 use headwater_log::sim::{SimDisk, Survival};
@@ -88,6 +89,9 @@ pub(super) struct Process {
     pub(super) open: Option<(BrokerEpoch, Storage)>,
     /// It was told to stop then.
     pub(super) stopping_since_ms: Option<u64>,
+    pub(super) monitor: Option<Monitor>,
+    /// The disk guard refuses records until then.
+    pub(super) full_until_ms: u64,
 }
 
 impl Broker {
@@ -173,7 +177,7 @@ impl Process {
     pub(super) fn turn_context(&self, now_ms: u64) -> TurnContext {
         TurnContext {
             now: self.now(now_ms),
-            storage_full: false,
+            storage_full: now_ms < self.full_until_ms,
             wall_clock_suspect: false,
             cut_off: self.is_cut_off(now_ms),
             within_grace: lease::is_within_grace(
@@ -237,6 +241,7 @@ impl Simulation {
             Step::Tick => {
                 self.repair(broker);
                 self.tick(broker);
+                self.monitor(broker);
                 self.later(id, 500, step);
             }
             Step::Synced => self.synced(broker),
@@ -278,6 +283,8 @@ impl Simulation {
             has_news: false,
             open: None,
             stopping_since_ms: None,
+            monitor: None,
+            full_until_ms: 0,
         });
         self.note(format_args!("{process} starts"));
         for step in [Step::Quorum, Step::Wish, Step::Reconcile, Step::Tick] {

@@ -38,6 +38,10 @@ pub(super) enum Fault {
     CutBetweenTwo,
     /// A disk took up to three seconds for a sync.
     DiskSlow,
+    /// A disk guard refused records.
+    DiskFull,
+    /// A broker's records did not reach its followers, but its small messages did.
+    LargeMessagesLost,
     /// A broker found one of its replicas damaged. The bytes stay readable for the checker.
     ReplicaDamaged,
     /// The first records of a partition were deleted.
@@ -156,6 +160,14 @@ impl Simulation {
                 self.cut(other, victim, long_ms + 5_000);
             }
             Fault::DiskSlow => broker.slow_until_ms = now_ms + long_ms,
+            Fault::DiskFull => match &mut broker.process {
+                Some(process) => process.full_until_ms = now_ms + long_ms,
+                None => return false,
+            },
+            Fault::LargeMessagesLost => {
+                self.network.loses_records.insert(victim);
+                self.after(long_ms + 5_000, Event::MendMtu(victim));
+            }
             Fault::ReplicaDamaged => return self.damage_replica(victim),
             Fault::RecordsDeleted => return self.delete_records(victim),
             Fault::TopicDeleted => return self.delete_topic(victim),
@@ -228,6 +240,9 @@ impl Simulation {
         self.network.mend_all();
         for broker in self.brokers.values_mut() {
             (broker.still_until_ms, broker.slow_until_ms) = (0, 0);
+            if let Some(process) = &mut broker.process {
+                process.full_until_ms = 0;
+            }
         }
     }
 }

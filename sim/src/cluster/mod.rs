@@ -12,6 +12,7 @@ mod clients;
 pub mod command;
 mod faults;
 mod member;
+mod monitor;
 mod network;
 mod recovery;
 mod repair;

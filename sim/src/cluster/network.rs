@@ -57,6 +57,8 @@ pub(super) struct Network {
     pub(super) rates: Rates,
     /// From one broker to another one, nothing arrives.
     cut: BTreeSet<(BrokerId, BrokerId)>,
+    /// Records from these brokers do not arrive, but small messages do.
+    pub(super) loses_records: BTreeSet<BrokerId>,
 }
 
 impl Network {
@@ -68,6 +70,10 @@ impl Network {
         self.cut.remove(&(from, to));
     }
 
+    pub(super) fn carries_records(&self, from: BrokerId, to: BrokerId) -> bool {
+        !self.cut.contains(&(from, to)) && !self.loses_records.contains(&from)
+    }
+
     /// Everything arrives soon, and once.
     pub(super) fn mend_all(&mut self) {
         *self = Network::default();
@@ -76,6 +82,10 @@ impl Network {
 
 impl Simulation {
     pub(super) fn send(&mut self, from: BrokerId, to: BrokerId, message: Message) {
+        let is_large = matches!(&message, Message::Records(_, _, it) if !it.batches.is_empty());
+        if is_large && self.network.loses_records.contains(&from) {
+            return;
+        }
         let envelope = Envelope {
             from: Some(from),
             to,

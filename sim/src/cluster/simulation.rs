@@ -37,6 +37,8 @@ pub(super) enum Event {
     Strike,
     /// One broker reaches another one again.
     Mend(BrokerId, BrokerId),
+    /// A broker's large messages arrive again.
+    MendMtu(BrokerId),
 }
 
 /// A run.
@@ -114,6 +116,7 @@ impl Simulation {
                 Event::Produce(producer) => self.produce(producer),
                 Event::Consume(consumer) => self.consume(consumer),
                 Event::LookAfterTopics => self.look_after_topics(),
+                Event::MendMtu(broker) => _ = self.network.loses_records.remove(&broker),
                 Event::Strike => self.strike(),
                 Event::Mend(from, to) => self.network.mend(from, to),
             }

@@ -80,6 +80,10 @@ pub enum Applied {
     LogEndsKnown,
     /// Faulty replicas gave way, went offline or came back.
     ReplicasReported,
+    /// The broker has another impairment, or none any more.
+    ImpairmentSet,
+    /// The broker leads partitions again whose preferred replica it is.
+    LeadershipReclaimed,
     /// The broker has another rack.
     RackSet,
     /// The disruption token was taken or returned.

@@ -10,6 +10,7 @@ use crate::ids::{
 };
 use crate::names::{ProducerName, TopicName};
 
+use super::impairment::Impairment;
 use super::in_sync::ChangeInSync;
 use super::log_ends::TellLogEnds;
 use super::moves::MoveReplicas;
@@ -123,6 +124,16 @@ pub enum Command {
     /// How far a broker's logs reach, where the partition waits for that to find a leader, see
     /// [`super::Partition::last_known`].
     TellLogEnds(TellLogEnds),
+    /// A broker reports that it cannot take writes, or that it can again. While it is impaired, it leads only what no other
+    /// replica can, and is in sync only where the ISR would be too small without it.
+    SetImpairment {
+        /// The reporting broker.
+        broker: Peer,
+        /// `None` if it is sound.
+        impairment: Option<Impairment>,
+    },
+    /// The broker takes over the settled partitions whose preferred replica it is.
+    ReclaimLeadership(Peer),
     /// Sets the rack of a broker. A registration without a rack keeps it.
     SetRack {
         /// The broker.
@@ -182,6 +193,7 @@ impl Command {
             | Command::TakeDisruptionToken { .. }
             | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,
             Command::ReportReplicas(_) => REPAIR_LEVEL,
+            Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)
             | Command::ConfirmIncarnation(_)

@@ -6,6 +6,8 @@ mod duty;
 mod elections;
 mod groups;
 mod in_sync;
+mod leadership;
+mod live;
 mod log_ends;
 mod moves;
 mod placement;
@@ -121,6 +123,10 @@ impl Image {
             Command::ChangeInSync(change) => Applied::InSync(self.change_in_sync(change)?),
             Command::TellLogEnds(told) => self.take_log_ends(told)?,
             Command::ReportReplicas(report) => self.report_replicas(report)?,
+            Command::SetImpairment { broker, impairment } => {
+                self.set_impairment(*broker, *impairment)?
+            }
+            Command::ReclaimLeadership(broker) => self.reclaim_leadership(*broker)?,
             Command::MoveReplicas(moves) => self.move_replicas(moves)?,
             Command::LeadWithLoss { partition, broker } => {
                 self.lead_with_loss(*partition, *broker)?

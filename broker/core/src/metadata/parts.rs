@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_log::Log;
 use headwater_record::{LeaderEpoch, Offset};
 
+use super::impairment::Impairment;
 use super::tier::TierHead;
 use super::topic_config::TopicConfig;
 use crate::ids::{
@@ -47,6 +48,8 @@ pub struct Broker {
     pub fenced: bool,
     /// What the people who run the cluster have it do.
     pub duty: Duty,
+    /// As the broker last reported it. It outlives restarts.
+    pub impairment: Option<Impairment>,
     /// Replicas that it holds. Follows from the topics.
     pub replicas: usize,
 }
@@ -67,7 +70,12 @@ pub enum Duty {
 impl Broker {
     /// Whether replicas may move to it.
     pub fn takes_replicas(&self) -> bool {
-        !self.fenced && self.duty == Duty::Full
+        !self.fenced && self.duty == Duty::Full && !self.is_impaired()
+    }
+
+    /// Whether it has reported a fault that still lasts.
+    pub fn is_impaired(&self) -> bool {
+        self.impairment.is_some_and(Impairment::is_active)
     }
 
     /// The broker under its present registration.

@@ -6,6 +6,7 @@
 mod command;
 mod duty;
 mod image;
+mod impairment;
 mod in_sync;
 mod log_ends;
 mod moves;

@@ -26,6 +26,7 @@ use super::effect::{
 use super::fetch::Fetch;
 use super::local::LocalLog;
 use crate::ids::Peer;
+use crate::monitor::FollowerLags;
 
 /// What a leader knows beside its log.
 pub(super) struct Leader {
@@ -152,6 +153,10 @@ impl Leader {
     /// Whether followers are behind, or the metadata has to say who is in sync.
     pub(super) fn awaits_followers(&self, local: &LocalLog) -> bool {
         self.in_sync.is_awaited(local.log.end())
+    }
+
+    pub(super) fn add_lags(&self, local: &LocalLog, now_ms: u64, lags: &mut FollowerLags) {
+        lags.extend(self.in_sync.lags(local.config.min_in_sync, now_ms));
     }
 
     /// Asks the metadata for another in-sync set if it should have one.

@@ -44,6 +44,7 @@ use self::leader::Leader;
 use self::local::LocalLog;
 pub use self::tier::TierView;
 pub use crate::ids::Peer;
+use crate::monitor::FollowerLags;
 
 /// What readers are shown.
 #[derive(PartialEq, Eq)]
@@ -287,6 +288,13 @@ impl Replica {
         match &self.role {
             Role::Leader(leader) => leader.awaits_followers(&self.local),
             Role::Idle | Role::Follower(_) => false,
+        }
+    }
+
+    /// Adds the lag of this partition's followers, if this replica leads.
+    pub fn add_lags(&self, now_ms: u64, lags: &mut FollowerLags) {
+        if let Role::Leader(leader) = &self.role {
+            leader.add_lags(&self.local, now_ms, lags);
         }
     }
 

@@ -51,6 +51,9 @@ tier:
 groups:
   offsets_retention: 7d  # default
   first_rebalance_delay: 3s  # default
+replication:
+  reclaim_leadership: true  # default
+  move_bytes_per_second: 100MiB  # default
 limits:
   connections_max: 2000  # default
   streams_per_connection_max: 1024  # default

@@ -29,6 +29,7 @@ impl Broker {
             findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
         }
         findings.extend(image.brokers().filter(|it| it.fenced).map(fenced));
+        findings.extend(image.brokers().filter_map(impaired));
         findings.extend(image.brokers().filter_map(|it| drained(&image, it)));
         findings.extend(replication(&image));
         findings
@@ -41,6 +42,18 @@ fn fenced(broker: &Registered) -> Finding {
         broker.id
     );
     Finding::new(Reason::BrokerFenced, &broker.node_name, message)
+}
+
+fn impaired(broker: &Registered) -> Option<Finding> {
+    let cause = broker
+        .impairment
+        .filter(|it| it.is_active() && !broker.fenced)?;
+    let message = format!("broker {} cannot take writes: {cause}", broker.id);
+    Some(Finding::new(
+        Reason::BrokerImpaired,
+        &broker.node_name,
+        message,
+    ))
 }
 
 fn drained(image: &Image, broker: &Registered) -> Option<Finding> {

@@ -320,6 +320,7 @@ impl Node {
         let first = v1::ReplicateRequest {
             follower: Some(follower),
             fetches: Vec::new(),
+            padding: Default::default(),
         };
         requests.try_send(first).unwrap();
         let way = self.peers.at(&self.relay.address.to_string()).unwrap();
@@ -344,6 +345,7 @@ async fn serve(image: Arc<ArcSwap<Image>>, registry: Arc<Registry>, clock: Clock
         registry,
         memory: Memory::new(&split, false).peers,
         clock,
+        throttle: crate::replication::MoveThrottle::new(u64::MAX),
         unserved,
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

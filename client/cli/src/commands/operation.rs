@@ -72,7 +72,16 @@ pub(crate) async fn carry_out(
 
 async fn wait(session: &Session, admin: &Admin, until: Until) -> Result<(), Error> {
     let mut told = String::new();
-    while let Some(left) = until.left(admin).await? {
+    while let Some(mut left) = until.left(admin).await? {
+        for broker in admin.brokers().await? {
+            // A broker that is being replaced is expected to be down.
+            if broker.state() == BrokerState::Fenced && broker.duty() != BrokerDuty::Leaving {
+                left.push_str(&format!(
+                    "; broker {id} is down, and moves that need it wait: restart it, or run `headwater broker replace {id}`",
+                    id = broker.broker_id
+                ));
+            }
+        }
         if left != told {
             session.talk.note(&left);
             told = left;

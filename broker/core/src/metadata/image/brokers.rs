@@ -71,6 +71,7 @@ impl Image {
             },
             fenced: false,
             duty: known.map(|broker| broker.duty).unwrap_or_default(),
+            impairment: known.and_then(|broker| broker.impairment),
             replicas: known.map_or(0, |broker| broker.replicas),
         };
         let is_first = self.brokers.is_empty();

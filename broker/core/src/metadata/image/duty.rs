@@ -29,7 +29,7 @@ impl Image {
 
     /// Elects the leaders of a broker's partitions after its drain has begun or ended.
     pub(super) fn elect_again(&mut self, broker: BrokerId) {
-        let live = self.live_brokers();
+        let live = self.live_brokers_with_load();
         self.change_partitions_of(broker, |partition, rule| {
             partition.change(|partition| {
                 partition.elect(&live, rule);

@@ -1,15 +1,15 @@
 //! Who leads when brokers come and go.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
 
 use super::Image;
+use super::live::LiveBrokers;
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::LostWrites;
-use crate::metadata::parts::{Broker, Duty, Partition, Topic};
+use crate::metadata::parts::{Partition, Topic};
 use crate::metadata::refused::Refused;
 use crate::metadata::topic_config::Durability;
 
@@ -45,17 +45,6 @@ impl Image {
         }
     }
 
-    /// The brokers that may lead and be in sync.
-    pub(super) fn live_brokers(&self) -> LiveBrokers {
-        let live = self.brokers.values().filter(|broker| !broker.fenced);
-        let stopping = self.disruption_token.map(|token| token.broker);
-        let duty = |broker: &Broker| match stopping == Some(broker.id) {
-            true => Duty::Drained,
-            false => broker.duty,
-        };
-        LiveBrokers(live.map(|broker| (broker.id, duty(broker))).collect())
-    }
-
     /// The partitions whose preferred replica could lead and does not. Partitions that move are left out.
     pub fn displaced_leaders(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
         let live = self.live_brokers();
@@ -72,7 +61,7 @@ impl Image {
         if fenced {
             self.disruption_token = None;
         }
-        let live = self.live_brokers();
+        let live = self.live_brokers_with_load();
         self.change_partitions_of(broker, |partition, rule| {
             partition.elect(&live, rule);
             // Always: what its leader has asked for may name the broker as it was.
@@ -141,20 +130,6 @@ impl Image {
     }
 }
 
-/// The brokers that may lead and be in sync, and what each is there for.
-pub(super) struct LiveBrokers(BTreeMap<BrokerId, Duty>);
-
-impl LiveBrokers {
-    pub(super) fn has(&self, broker: BrokerId) -> bool {
-        self.0.contains_key(&broker)
-    }
-
-    /// Whether it leads as others do.
-    pub(super) fn has_full(&self, broker: BrokerId) -> bool {
-        self.0.get(&broker) == Some(&Duty::Full)
-    }
-}
-
 /// What an election goes by, of the partition's topic.
 #[derive(Clone, Copy)]
 pub(super) struct ElectionRule {
@@ -190,20 +165,17 @@ impl Partition {
     }
 
     /// Takes who is not live out of the in-sync set if anybody remains, and finds a leader if that
-    /// one is not in it: the first replica in sync, else the first that is eligible, else the one that has most of what
+    /// one is not in it: the best replica in sync, else the best that is eligible, else the one that has most of what
     /// all have lost something of.
     ///
-    /// One that is drained leads where nobody else can.
+    /// One that is drained or impaired leads where nobody else can.
     pub(super) fn elect(&mut self, live: &LiveBrokers, rule: ElectionRule) {
-        let first = |among: &[BrokerId]| {
-            let replicas = self.replicas.iter().copied();
-            let able = replicas.filter(|replica| live.has(*replica) && among.contains(replica));
-            able.min_by_key(|replica| !live.has_full(*replica))
-        };
+        self.restart_isr_if_stuck(live, rule);
+        let first = |among: &[BrokerId]| self.best_of(among, live);
         let has_all = first(&self.isr).or_else(|| first(&self.eligible));
         let leader = has_all.or_else(|| first(&self.furthest(live, rule.durability)));
         let may_stay = |leader: &BrokerId| {
-            let gives_way = !live.has_full(*leader) && has_all.is_some_and(|id| live.has_full(id));
+            let gives_way = has_all.is_some_and(|id| live.rank(id) < live.rank(*leader));
             live.has(*leader) && self.isr.contains(leader) && !gives_way
         };
         let kept = self.leader.filter(may_stay);
@@ -216,14 +188,29 @@ impl Partition {
             self.set_in_sync(members, rule.min_in_sync);
         }
         let leader = kept.or(leader);
-        if self.lead_by(leader) && leader.is_some() && has_all.is_none() {
-            self.loss_epoch = self.leader_epoch;
+        if self.lead_by(leader)
+            && let Some(leader) = leader
+        {
+            live.add_leadership(leader);
+            if has_all.is_none() {
+                self.loss_epoch = self.leader_epoch;
+            }
         }
+        self.drop_impaired(live, rule.min_in_sync);
         if let Some(leader) = leader {
             self.last_known.remove(&leader);
             // Logs may be cut and grow from here on.
             self.last_known.values_mut().for_each(|end| *end = None);
         }
+    }
+
+    /// The live candidate of the best rank: the preferred replica, else the one that leads the fewest partitions, else the
+    /// first.
+    pub(super) fn best_of(&self, candidates: &[BrokerId], live: &LiveBrokers) -> Option<BrokerId> {
+        let replicas = self.replicas.iter().copied().enumerate();
+        let able = replicas.filter(|(_, id)| live.has(*id) && candidates.contains(id));
+        let best = able.min_by_key(|(at, id)| (live.rank(*id), *at > 0, live.leaderships(*id)));
+        best.map(|(_, id)| id)
     }
 
     /// Whether that is another leader than before.
@@ -263,7 +250,7 @@ impl Partition {
     pub(super) fn lead_by_another(&mut self, live: &LiveBrokers) {
         let others = self.isr.iter().copied();
         let able = others.filter(|id| Some(*id) != self.leader && live.has(*id));
-        if let Some(other) = able.min_by_key(|id| !live.has_full(*id)) {
+        if let Some(other) = able.min_by_key(|id| live.rank(*id)) {
             self.lead_by(Some(other));
         }
     }

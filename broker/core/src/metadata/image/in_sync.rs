@@ -5,7 +5,8 @@ use std::sync::Arc;
 use headwater_log::PartitionKey;
 
 use super::Image;
-use super::elections::{ElectionRule, LiveBrokers};
+use super::elections::ElectionRule;
+use super::live::LiveBrokers;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::IN_SYNC_CHANGES_PER_COMMAND_MAX;
 use crate::metadata::in_sync::{ChangeInSync, InSyncChange, InSyncRefused, JudgedInSync};

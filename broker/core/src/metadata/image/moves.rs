@@ -7,7 +7,8 @@ use headwater_log::PartitionKey;
 
 use super::Image;
 use super::brokers::invalid;
-use super::elections::{ElectionRule, LiveBrokers};
+use super::elections::ElectionRule;
+use super::live::LiveBrokers;
 use super::placement::too_many_partitions;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, MOVES_PER_COMMAND_MAX, REPLICAS_CATCHING_UP_MAX};
@@ -79,8 +80,9 @@ impl Image {
                 .filter(|id| !present.replicas.contains(id))
             {
                 if !self.broker(*new).is_some_and(Broker::takes_replicas) {
-                    let allowed =
-                        format!("broker {new} is down or drained and accepts no new replicas");
+                    let allowed = format!(
+                        "broker {new} is down, drained or impaired and accepts no new replicas"
+                    );
                     return Err(invalid("replicas", &given(), &allowed));
                 }
                 let added = added.entry(*new).or_default();

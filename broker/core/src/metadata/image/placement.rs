@@ -10,7 +10,7 @@ use super::Image;
 use super::brokers::invalid;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, REPLICATION_FACTOR_DEFAULT, REPLICATION_FACTOR_MAX};
-use crate::metadata::command::REPLICAS_LEVEL;
+use crate::metadata::command::{REPLICAS_LEVEL, SAFETY_LEVEL};
 use crate::metadata::parts::Partition;
 use crate::metadata::refused::Refused;
 
@@ -54,7 +54,7 @@ impl Image {
 
     /// Spreads new partitions over the brokers that take replicas: round
     /// robin by id, in as many racks as can be, beginning where the number of topics says, so that leaders of small topics do not
-    /// all meet on one broker.
+    /// all meet on one broker. Each round picks other followers, so that all brokers share the leaderships of one that stops.
     pub(super) fn place(
         &self,
         first: u32,
@@ -67,24 +67,31 @@ impl Image {
             let (asked, brokers) = (replication_factor, brokers.len());
             return Err(Refused::NotEnoughBrokers { asked, brokers });
         }
+        let (count, topics) = (brokers.len(), self.topics.len());
+        let varies = self.feature_level >= SAFETY_LEVEL && (replication_factor as usize) < count;
         let place = |index: u32| {
-            let start = self.topics.len() + index as usize;
-            let cycle = brokers.iter().cycle().skip(start % brokers.len());
+            let start = topics + index as usize;
+            let shift = match varies {
+                true => topics / count + index as usize / count,
+                false => 0,
+            };
+            let distances = (0..count - 1).map(|step| 1 + (shift + step) % (count - 1));
+            let order = std::iter::once(0).chain(distances);
+            let order = order.filter_map(|distance| brokers.get((start + distance) % count));
             let mut replicas: Vec<BrokerId> = Vec::new();
             for _ in 0..replication_factor {
-                let all = cycle.clone().take(brokers.len()).copied();
-                let free = all.filter(|id| !replicas.contains(id));
+                let free = order.clone().copied().filter(|id| !replicas.contains(id));
                 replicas.extend(free.min_by_key(|id| racks.crowd(*id, &replicas)));
             }
             let present = replicas.iter().copied().filter(|id| live.has(*id));
             let mut isr: Vec<BrokerId> = present.collect();
-            let leader = isr.iter().copied().min_by_key(|id| !live.has_full(*id));
+            let leader = isr.iter().copied().min_by_key(|id| live.rank(*id));
             if isr.is_empty() {
                 // An empty log has all that is committed.
                 isr.clone_from(&replicas);
             }
             isr.sort();
-            Partition {
+            let mut partition = Partition {
                 replicas,
                 moving_to: Vec::new(),
                 leader,
@@ -96,7 +103,10 @@ impl Image {
                 loss_epoch: LeaderEpoch::default(),
                 epoch: 0,
                 tier: None,
-            }
+            };
+            let min_in_sync = 1 + u32::from(self.wants_two_in_sync(replication_factor));
+            partition.drop_impaired(&live, min_in_sync);
+            partition
         };
         let placed: Vec<Partition> = (first..end).map(place).collect();
         self.check_room(&placed)?;

@@ -49,7 +49,12 @@ impl Image {
             return (has_successor && !is_offline).then_some(Repair::TakeOffline);
         }
         let is_replaced = in_sync >= (partition.replicas.len() - 1).clamp(1, COPIES_BEFORE_DISCARD);
-        let one_catches_up = others_among(&partition.replicas) > in_sync;
+        let is_sound = |id| self.broker(id).is_some_and(|known| !known.is_impaired());
+        let mut behind = partition
+            .replicas
+            .iter()
+            .filter(|id| !partition.isr.contains(id));
+        let one_catches_up = behind.any(|id| is_sound(*id) && others_among(&[*id]) > 0);
         let can_give_way = partition.leader == Some(broker) && in_sync > 0;
         match (is_offline, is_replaced) {
             (false, false) => (can_give_way && one_catches_up).then_some(Repair::GiveWay),

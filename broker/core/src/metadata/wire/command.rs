@@ -7,6 +7,7 @@ use prost::Message as _;
 use super::duty::{
     BrokerIdMessage, SetDutyMessage, SetRackMessage, TokenMessage, duty_number, read_duty,
 };
+use super::impairment::{SetImpairmentMessage, impairment_number, read_impairment};
 use super::in_sync::{ChangeInSyncMessage, PeerMessage};
 use super::log_ends::TellLogEndsMessage;
 use super::moves::{LeadWithLossMessage, MoveReplicasMessage};
@@ -27,7 +28,7 @@ struct Envelope {
     feature_level: u32,
     #[prost(
         oneof = "Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30"
     )]
     body: Option<Body>,
 }
@@ -88,6 +89,10 @@ enum Body {
     ReturnDisruptionToken(BrokerIdMessage),
     #[prost(message, tag = "28")]
     ReportReplicas(ReportReplicasMessage),
+    #[prost(message, tag = "29")]
+    SetImpairment(SetImpairmentMessage),
+    #[prost(message, tag = "30")]
+    ReclaimLeadership(PeerMessage),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -299,6 +304,13 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         Command::ChangeInSync(change) => Body::ChangeInSync(change.into()),
         Command::TellLogEnds(told) => Body::TellLogEnds(told.into()),
         Command::ReportReplicas(report) => Body::ReportReplicas(report.into()),
+        Command::SetImpairment { broker, impairment } => {
+            Body::SetImpairment(SetImpairmentMessage {
+                broker: Some(broker.into()),
+                impairment: impairment_number(*impairment),
+            })
+        }
+        Command::ReclaimLeadership(broker) => Body::ReclaimLeadership(broker.into()),
         Command::RetireBroker { broker } => {
             Body::RetireBroker(BrokerIdMessage { broker: broker.0 })
         }
@@ -436,6 +448,11 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         Body::ChangeInSync(change) => Command::ChangeInSync(change.read()?),
         Body::TellLogEnds(told) => Command::TellLogEnds(told.read()?),
         Body::ReportReplicas(report) => Command::ReportReplicas(report.read()?),
+        Body::SetImpairment(set) => Command::SetImpairment {
+            broker: set.broker.unwrap_or_default().read(),
+            impairment: read_impairment(set.impairment)?,
+        },
+        Body::ReclaimLeadership(broker) => Command::ReclaimLeadership(broker.read()),
         Body::RetireBroker(retire) => Command::RetireBroker {
             broker: BrokerId(retire.broker),
         },

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use prost::Message as _;
 
 use super::duty::{TokenMessage, duty_number, read_duty};
+use super::impairment::{impairment_number, read_impairment};
 use super::topic::{TombstoneMessage, TopicDefaultsMessage, TopicMessage};
 use super::{WireError, id, malformed, producer_name, topic_name};
 use headwater_record::LeaderEpoch;
@@ -102,6 +103,8 @@ struct BrokerMessage {
     duty: u32,
     #[prost(string, tag = "11")]
     rack: String,
+    #[prost(uint32, tag = "12")]
+    impairment: u32,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -143,6 +146,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         fenced: broker.fenced,
         duty: duty_number(broker.duty),
         rack: broker.rack.clone(),
+        impairment: impairment_number(broker.impairment),
     };
     let message = ImageMessage {
         feature_level: image.feature_level,
@@ -317,6 +321,7 @@ fn read_broker(message: BrokerMessage) -> Result<Broker, WireError> {
         fenced: message.fenced,
         duty: read_duty(message.duty)?,
         rack: message.rack,
+        impairment: read_impairment(message.impairment)?,
         replicas: 0,
     })
 }

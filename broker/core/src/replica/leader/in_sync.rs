@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
 
-use crate::ids::Peer;
+use crate::ids::{BrokerId, Peer};
 use crate::limits::{REPLICA_JOIN_MS_MAX, REPLICA_LAG_MS_MAX};
+use crate::monitor::FollowerLag;
 
 /// The live replicas beside the leader, each under one registration and this leadership alone. One that
 /// has not reported yet has stored nothing, as far as is known.
@@ -34,6 +35,8 @@ struct Follower {
     /// Where the leader's log ended at some time, and when that was by the monotonic clock.
     due_end: Offset,
     due_since_ms: u64,
+    /// When `stored_end` last rose, or the leader began to track it.
+    progress_ms: u64,
 }
 
 impl InSync {
@@ -58,6 +61,7 @@ impl InSync {
                 stored_end: Offset::ZERO,
                 due_end: log_end,
                 due_since_ms: now_ms,
+                progress_ms: now_ms,
             };
             let mut follower = known.get(peer).copied().unwrap_or(new);
             // Who has left the set has to keep pace again.
@@ -84,6 +88,9 @@ impl InSync {
         let Some(follower) = self.followers.get_mut(&peer) else {
             return false;
         };
+        if end > follower.stored_end {
+            follower.progress_ms = now_ms;
+        }
         follower.stored_end = end.max(follower.stored_end);
         follower.look(log_end, now_ms);
         follower.joins && !follower.is_member
@@ -136,6 +143,23 @@ impl InSync {
         self.asked.is_some() || self.followers.values().any(is_behind)
     }
 
+    /// The lag of each follower. Commits wait for members, and for all others while the set is too small.
+    pub(super) fn lags(
+        &self,
+        min_in_sync: usize,
+        now_ms: u64,
+    ) -> impl Iterator<Item = (BrokerId, FollowerLag)> {
+        let is_too_small = self.count() < min_in_sync;
+        self.followers.iter().map(move |(peer, known)| {
+            let is_awaited = (known.is_member || is_too_small) && known.stored_end < known.due_end;
+            let lag = FollowerLag {
+                lag_ms: u64::from(is_awaited) * now_ms.saturating_sub(known.due_since_ms),
+                idle_ms: now_ms.saturating_sub(known.progress_ms),
+            };
+            (peer.broker, lag)
+        })
+    }
+
     /// Whether an answer of the metadata is awaited.
     pub(super) fn has_asked(&self) -> bool {
         self.asked.is_some()
@@ -163,7 +187,7 @@ impl Follower {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ids::{BrokerEpoch, BrokerId};
+    use crate::ids::BrokerEpoch;
 
     const fn peer(broker: u32, epoch: u64) -> Peer {
         Peer {

@@ -111,7 +111,7 @@ fn a_scale_in_moves_each_replica_once_or_is_refused_whole() {
     let moves = scale_in(4).unwrap().plan.moves;
     let mut targets = moves.iter().flat_map(|planned| &planned.after.replicas);
     assert!(
-        moves.len() == 8 && targets.all(|broker| broker.0 <= 3),
+        moves.len() == 9 && targets.all(|broker| broker.0 <= 3),
         "{moves:?}"
     );
     assert!(matches!(

@@ -156,8 +156,7 @@ fn a_move_that_cannot_be_is_refused() {
         refused(&image, moving(&[to(0, replicas)]), invalid, &message);
     }
     fence(&mut image, 4);
-    let message =
-        "replicas is \"[1, 2, 4]\"; broker 4 is down or drained and accepts no new replicas";
+    let message = "replicas is \"[1, 2, 4]\"; broker 4 is down, drained or impaired and accepts no new replicas";
     refused(&image, moving(&[to(0, &[1, 2, 4])]), invalid, message);
     let gone = image.apply(&moving(&[to(7, &[1, 2, 4])]));
     assert_eq!(gone, Ok(Applied::Nothing));

@@ -1,0 +1,107 @@
+//! Leadership leaves an impaired broker, and returns to preferred replicas.
+
+use std::sync::Arc;
+
+use super::Image;
+use super::elections::ElectionRule;
+use super::live::{LiveBrokers, Rank};
+use crate::ids::{BrokerId, Peer};
+use crate::metadata::applied::Applied;
+use crate::metadata::impairment::Impairment;
+use crate::metadata::parts::Partition;
+use crate::metadata::refused::Refused;
+
+impl Image {
+    pub(super) fn set_impairment(
+        &mut self,
+        broker: Peer,
+        impairment: Option<Impairment>,
+    ) -> Result<Applied, Refused> {
+        // Refuses the report of an earlier process.
+        self.is_fenced(broker)?;
+        let known = self.brokers.get_mut(&broker.broker);
+        let Some(known) = known.filter(|known| known.impairment != impairment) else {
+            return Ok(Applied::Nothing);
+        };
+        known.impairment = impairment;
+        let live = self.live_brokers_with_load();
+        self.change_partitions_of(broker.broker, |partition, rule| {
+            partition.elect(&live, rule);
+            // Voids pending ISR changes: leaders stop tracking an impaired follower, so none may add it.
+            partition.epoch += 1;
+        });
+        Ok(Applied::ImpairmentSet)
+    }
+
+    /// Whether [`crate::metadata::Command::ReclaimLeadership`] would move a leadership to this broker.
+    pub fn can_reclaim_leadership(&self, broker: BrokerId) -> bool {
+        let live = self.live_brokers();
+        self.all_topics().any(|topic| {
+            let mut partitions = topic.partitions.iter();
+            partitions.any(|it| it.returns_to(broker, &live, topic.min_in_sync()))
+        })
+    }
+
+    pub(super) fn reclaim_leadership(&mut self, broker: Peer) -> Result<Applied, Refused> {
+        self.is_fenced(broker)?;
+        let live = self.live_brokers();
+        let mut applied = Applied::Nothing;
+        for topic in self.all_topics_mut() {
+            let min_in_sync = topic.min_in_sync();
+            let returns = |it: &Partition| it.returns_to(broker.broker, &live, min_in_sync);
+            if !topic.partitions.iter().any(returns) {
+                continue;
+            }
+            let partitions = Arc::make_mut(topic).partitions.iter_mut();
+            for partition in partitions.filter(|partition| returns(partition)) {
+                partition.change(|partition| partition.lead_by_preferred(&live));
+            }
+            applied = Applied::LeadershipReclaimed;
+        }
+        Ok(applied)
+    }
+}
+
+impl Partition {
+    /// Leadership stays below the minimum ISR, where a new leader could not serve reads, and while a replica catches up,
+    /// which a damaged preferred replica must not lead.
+    fn returns_to(&self, broker: BrokerId, live: &LiveBrokers, min_in_sync: u32) -> bool {
+        let catches_up = |id: &BrokerId| {
+            live.rank(*id) < Rank::Impaired && !self.isr.contains(id) && !self.offline.contains(id)
+        };
+        self.leader != Some(broker)
+            && self.preferred_leader(live) == Some(broker)
+            && self.moving_to.is_empty()
+            && self.isr.len() >= min_in_sync as usize
+            && !self.replicas.iter().any(catches_up)
+    }
+
+    /// Removes impaired followers from the ISR, as far as it keeps its minimum size.
+    pub(super) fn drop_impaired(&mut self, live: &LiveBrokers, min_in_sync: u32) {
+        let Some(leader) = self.leader else {
+            return;
+        };
+        let mut spare = self.isr.len().saturating_sub(min_in_sync as usize);
+        self.isr.retain(|id| {
+            let leaves = spare > 0 && *id != leader && live.rank(*id) == Rank::Impaired;
+            spare -= usize::from(leaves);
+            !leaves
+        });
+    }
+
+    /// No follower can catch up with a leader whose records do not reach it. A sound eligible replica then restarts the
+    /// ISR: it has all committed records, because nothing is committed below the minimum size.
+    pub(super) fn restart_isr_if_stuck(&mut self, live: &LiveBrokers, rule: ElectionRule) {
+        let is_stuck = |id: &BrokerId| live.impairment(*id) == Some(Impairment::Replication);
+        if self.isr.is_empty()
+            || self.isr.len() >= rule.min_in_sync as usize
+            || !self.isr.iter().all(is_stuck)
+        {
+            return;
+        }
+        let successor = self.best_of(&self.eligible, live);
+        if let Some(successor) = successor.filter(|id| live.rank(*id) < Rank::Impaired) {
+            self.set_in_sync(vec![successor], rule.min_in_sync);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! The brokers that may lead and be in sync, ranked for elections.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+
+use super::Image;
+use crate::ids::BrokerId;
+use crate::metadata::command::SAFETY_LEVEL;
+use crate::metadata::impairment::Impairment;
+use crate::metadata::parts::{Broker, Duty};
+
+/// The unfenced brokers, for the elections of one command.
+pub(super) struct LiveBrokers(BTreeMap<BrokerId, LiveBroker>);
+
+struct LiveBroker {
+    rank: Rank,
+    impairment: Option<Impairment>,
+    /// Partitions that it leads; `None` if elections ignore the load.
+    leaderships: Cell<Option<usize>>,
+}
+
+/// A leader hands over to any in-sync replica of an earlier rank.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Rank {
+    Full,
+    Recovering,
+    Drained,
+    Impaired,
+    Fenced,
+}
+
+impl Image {
+    pub(super) fn live_brokers(&self) -> LiveBrokers {
+        let stopping = self.disruption_token.map(|token| token.broker);
+        let rank = |broker: &Broker| match broker.impairment {
+            _ if broker.is_impaired() => Rank::Impaired,
+            _ if broker.duty != Duty::Full || stopping == Some(broker.id) => Rank::Drained,
+            Some(_) => Rank::Recovering,
+            None => Rank::Full,
+        };
+        let entry = |broker: &Broker| {
+            let live = LiveBroker {
+                rank: rank(broker),
+                impairment: broker.impairment,
+                leaderships: Cell::new(None),
+            };
+            (broker.id, live)
+        };
+        let live = self.brokers.values().filter(|broker| !broker.fenced);
+        LiveBrokers(live.map(entry).collect())
+    }
+
+    /// As [`Image::live_brokers`], for commands that move all leaderships of a broker: these go to the least loaded
+    /// replicas. Visits every partition once.
+    pub(super) fn live_brokers_with_load(&self) -> LiveBrokers {
+        let live = self.live_brokers();
+        if self.feature_level >= SAFETY_LEVEL {
+            for broker in live.0.values() {
+                broker.leaderships.set(Some(0));
+            }
+            let partitions = self.all_topics().flat_map(|topic| &topic.partitions);
+            for leader in partitions.filter_map(|partition| partition.leader) {
+                live.add_leadership(leader);
+            }
+        }
+        live
+    }
+}
+
+impl LiveBrokers {
+    pub(super) fn has(&self, broker: BrokerId) -> bool {
+        self.0.contains_key(&broker)
+    }
+
+    /// Whether it leads as others do.
+    pub(super) fn has_full(&self, broker: BrokerId) -> bool {
+        self.rank(broker) == Rank::Full
+    }
+
+    pub(super) fn rank(&self, broker: BrokerId) -> Rank {
+        self.0.get(&broker).map_or(Rank::Fenced, |live| live.rank)
+    }
+
+    pub(super) fn impairment(&self, broker: BrokerId) -> Option<Impairment> {
+        self.0.get(&broker)?.impairment
+    }
+
+    pub(super) fn leaderships(&self, broker: BrokerId) -> Option<usize> {
+        self.0.get(&broker)?.leaderships.get()
+    }
+
+    pub(super) fn add_leadership(&self, broker: BrokerId) {
+        if let Some(live) = self.0.get(&broker) {
+            live.leaderships.update(|count| Some(count? + 1));
+        }
+    }
+}

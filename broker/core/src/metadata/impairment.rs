@@ -1,0 +1,34 @@
+//! Faults that leave a broker live, but unable to take writes.
+
+use std::fmt;
+
+/// The reason why a live broker should not lead. The broker reports it itself, see [`crate::monitor`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Impairment {
+    /// The disk guard refuses new records.
+    DiskFull,
+    /// A write or an fsync does not return.
+    DiskStalled,
+    /// Its records do not reach its followers.
+    Replication,
+    /// The fault has ended. The broker may be in sync, but does not get its leaderships back yet.
+    Recovering,
+}
+
+impl Impairment {
+    /// Whether the fault still lasts.
+    pub fn is_active(self) -> bool {
+        self != Impairment::Recovering
+    }
+}
+
+impl fmt::Display for Impairment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Impairment::DiskFull => "its disk is full",
+            Impairment::DiskStalled => "its disk does not respond",
+            Impairment::Replication => "its records do not reach other brokers",
+            Impairment::Recovering => "it has just recovered from a fault",
+        })
+    }
+}

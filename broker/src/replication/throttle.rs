@@ -1,0 +1,70 @@
+//! Limits the rate at which this broker sends records to the new replicas of moves.
+//!
+//! Only the backlog counts: the records that the log held when the copy began. Later ones flow freely, so that a move also
+//! ends on a partition that grows faster than the limit.
+
+use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::metadata::Image;
+use headwater_log::PartitionKey;
+use parking_lot::Mutex;
+
+/// Unused time that may be made up for. It covers the pause before a refused fetch is tried again.
+const BURST_MS: u64 = 1_000;
+
+/// One budget for all followers of a broker.
+pub struct MoveThrottle {
+    bytes_per_second: u64,
+    /// Monotonic time at which all bytes sent so far are paid for, in microseconds.
+    paid_until_us: Mutex<u64>,
+}
+
+impl MoveThrottle {
+    /// A throttle with a full budget.
+    pub fn new(bytes_per_second: u64) -> MoveThrottle {
+        MoveThrottle {
+            bytes_per_second: bytes_per_second.max(1),
+            paid_until_us: Mutex::new(0),
+        }
+    }
+
+    /// Whether a follower copies for a move. A partition below its minimum ISR needs every replica at once.
+    pub(super) fn applies(image: &Image, key: PartitionKey, follower: BrokerId) -> bool {
+        image.partition(key).is_some_and(|partition| {
+            let is_writable = || {
+                let topic = image.topic_by_id(TopicId(key.topic));
+                topic.is_some_and(|topic| partition.isr.len() >= topic.min_in_sync() as usize)
+            };
+            partition.moving_to.contains(&follower)
+                && !partition.isr.contains(&follower)
+                && is_writable()
+        })
+    }
+
+    pub(super) fn has_budget(&self, now_ms: u64) -> bool {
+        *self.paid_until_us.lock() <= now_ms * 1_000
+    }
+
+    pub(super) fn charge(&self, bytes: usize, now_ms: u64) {
+        let mut paid_until_us = self.paid_until_us.lock();
+        let from_us = (*paid_until_us).max(now_ms.saturating_sub(BURST_MS) * 1_000);
+        *paid_until_us = from_us + bytes as u64 * 1_000_000 / self.bytes_per_second;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sender_that_retries_twice_a_second_gets_the_rate() {
+        let throttle = MoveThrottle::new(10_000);
+        let mut sent = 0;
+        for now_ms in (5_000..=15_000).step_by(500) {
+            while throttle.has_budget(now_ms) {
+                throttle.charge(1_000, now_ms);
+                sent += 1_000;
+            }
+        }
+        assert_eq!(sent, 111_000, "ten seconds, the burst and one message");
+    }
+}

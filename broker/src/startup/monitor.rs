@@ -1,0 +1,100 @@
+//! Feeds [`Monitor`] with observations and probes, and proposes its commands.
+
+use std::sync::Arc;
+
+use futures::future::join_all;
+use headwater_core::metadata::Command;
+use headwater_core::monitor::{Monitor, Observation};
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+
+use crate::facade::Broker;
+use crate::limits::{MONITOR_INTERVAL, PROBE_TIMEOUT};
+use crate::partition::message::Message;
+use crate::peers::Peers;
+use crate::replication::probe;
+
+/// Runs for as long as it is polled.
+pub(super) async fn run(broker: Arc<Broker>, peers: Arc<Peers>) {
+    let registered = broker.image();
+    let Some(own) = registered.broker(broker.identity.broker_id) else {
+        return std::future::pending().await;
+    };
+    let own = own.peer();
+    drop(registered);
+    let mut monitor = Monitor::new(own, broker.settings.reclaim_leadership);
+    let mut disk_probe: Option<(Instant, JoinHandle<()>)> = None;
+    loop {
+        sleep(MONITOR_INTERVAL).await;
+        let image = broker.image();
+        if image
+            .brokers()
+            .all(|it| it.id == own.broker && it.impairment.is_none())
+        {
+            continue;
+        }
+        let probes = monitor.probe_targets(&image).into_iter().map(|target| {
+            let channel = peers.connect_anew(&image, target);
+            let sent = probe::send(channel, broker.identity.cluster_id, own);
+            async move { (target, sent.await) }
+        });
+        let mut seen = Observation {
+            probes: join_all(probes).await,
+            ..Observation::default()
+        };
+        let is_storage_slow = survey(&broker, &mut seen).await;
+        disk_probe.take_if(|(_, task)| task.is_finished());
+        if disk_probe.is_none() && (is_storage_slow || monitor.wants_probes()) {
+            let storage = broker.storage.clone();
+            let task = tokio::task::spawn_blocking(move || storage.probe());
+            disk_probe = Some((Instant::now(), task));
+        }
+        let started = disk_probe.as_ref().map(|(started, _)| started);
+        seen.disk_probe_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
+        seen.now_ms = broker.clock.now().monotonic_ms;
+        seen.cut_off = broker.session.is_over(seen.now_ms);
+        seen.disk_full = broker.storage.is_full();
+        if let Some(command) = monitor.turn(&broker.image(), &seen) {
+            propose(&broker, command).await;
+        }
+    }
+}
+
+/// Collects the followers' lag. Returns whether a shard is slow to respond or to sync.
+async fn survey(broker: &Broker, seen: &mut Observation) -> bool {
+    let deadline = Instant::now() + MONITOR_INTERVAL;
+    let mut responses = Vec::new();
+    for shard in broker.registry.shards() {
+        let (reply, response) = oneshot::channel();
+        shard.send(Message::Survey(reply));
+        responses.push(response);
+    }
+    let mut is_slow = false;
+    for response in responses {
+        match timeout_at(deadline, response).await {
+            Ok(Ok(survey)) => {
+                seen.followers.merge(survey.followers);
+                is_slow |= survey.syncing_for >= PROBE_TIMEOUT;
+            }
+            Ok(Err(_)) | Err(_) => is_slow = true,
+        }
+    }
+    is_slow
+}
+
+/// The monitor repeats a command that was not applied.
+async fn propose(broker: &Broker, command: Command) {
+    let proposed = timeout(PROBE_TIMEOUT, broker.metadata.propose(command.clone()));
+    if !matches!(proposed.await, Ok(Ok(_))) {
+        return;
+    }
+    match command {
+        Command::SetImpairment {
+            impairment: Some(cause),
+            ..
+        } => tracing::warn!(%cause, "other brokers lead in this broker's place where they can"),
+        Command::SetImpairment { .. } => tracing::info!("this broker may lead again"),
+        _ => tracing::info!("this broker leads its preferred partitions again"),
+    }
+}
