@@ -296,14 +296,14 @@ struct LaterEnvelope {
 #[test]
 fn a_command_of_a_higher_feature_level_is_never_skipped() {
     let later = LaterEnvelope {
-        feature_level: 7,
+        feature_level: 8,
         body: vec![1],
     }
     .encode_to_vec();
     let newer = WireError::Newer {
         what: "feature level",
-        found: 7,
-        known: 6,
+        found: 8,
+        known: 7,
     };
     assert_eq!(decode_command(&later), Err(newer));
 }
