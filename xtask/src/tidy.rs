@@ -38,10 +38,12 @@ fn collect(repository: &Path, folder: &Path, found: &mut Vec<(PathBuf, String)>)
     for entry in fs::read_dir(folder).unwrap() {
         let entry = entry.unwrap();
         let path = entry.path();
+        // In a linked worktree, `.git` is a file.
+        if SKIPPED.iter().any(|skipped| entry.file_name() == *skipped) {
+            continue;
+        }
         if entry.file_type().unwrap().is_dir() {
-            if !SKIPPED.iter().any(|skipped| entry.file_name() == *skipped) {
-                collect(repository, &path, found);
-            }
+            collect(repository, &path, found);
         } else if let Ok(text) = fs::read_to_string(&path) {
             found.push((path.strip_prefix(repository).unwrap().to_path_buf(), text));
         }
