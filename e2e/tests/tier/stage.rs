@@ -295,7 +295,7 @@ impl Stage {
 }
 
 fn is_uploaded(partition: &PartitionTierStatus) -> bool {
-    partition.backlog_segments == 0 && partition.uploading_segments == 0
+    !partition.unreported && partition.backlog_segments == 0 && partition.uploading_segments == 0
 }
 
 /// All files below a folder.
