@@ -36,6 +36,8 @@ pub const RECOVERING_MS_MIN: u64 = 10_000;
 pub const RECOVERING_MS_MAX: u64 = 30 * 60 * 1_000;
 /// A broker reclaims its leaderships once it has been live for this long, so that one in a crash loop gets none.
 pub const RECLAIM_DELAY_MS: u64 = 15_000;
+/// A replica persists its high watermark at most this often, in milliseconds. Each time costs one 64-byte write.
+pub const COMMIT_MARK_INTERVAL_MS: u64 = 500;
 
 /// Bytes of `namespace/name`. Kafka's bound for a topic's name, so that `namespace.name` is one.
 pub const NAME_BYTES_MAX: usize = 249;

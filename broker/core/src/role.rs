@@ -3,7 +3,7 @@
 use headwater_record::LeaderEpoch;
 
 use crate::ids::{BrokerId, Peer};
-use crate::metadata::{Broker, Image, Partition};
+use crate::metadata::{Broker, Image, Partition, SAFETY_LEVEL};
 use crate::replica::Input;
 
 /// What a replica is there for.
@@ -19,6 +19,8 @@ pub enum Role {
         in_sync: Vec<Peer>,
         /// The live replicas that are not in sync.
         followers: Vec<Peer>,
+        /// See [`Input::Lead`].
+        successors: Option<Vec<BrokerId>>,
     },
     /// To have what the leader has.
     Follow {
@@ -28,6 +30,8 @@ pub enum Role {
         loss_epoch: LeaderEpoch,
         /// Who leads; `None` while nobody does.
         leader: Option<BrokerId>,
+        /// See [`Input::Follow`].
+        is_leaving: bool,
     },
 }
 
@@ -41,6 +45,7 @@ impl Role {
                 epoch,
                 loss_epoch: partition.loss_epoch,
                 leader,
+                is_leaving: !partition.replicas.contains(&own),
             };
         }
         let peer = |broker| Peer {
@@ -61,8 +66,11 @@ impl Role {
         let others = partition.replicas.iter().copied();
         let others = others.filter(|broker| *broker != own && !partition.isr.contains(broker));
         let in_sync = partition.isr.iter().copied();
+        let complete = partition.isr.iter().chain(&partition.eligible).copied();
+        let successors = complete.filter(|broker| *broker != own).collect();
         Role::Lead {
             epoch,
+            successors: (image.feature_level() >= SAFETY_LEVEL).then_some(successors),
             partition_epoch: partition.epoch,
             in_sync: in_sync.filter(|broker| *broker != own).map(peer).collect(),
             followers: others.filter(|broker| is_live(*broker)).map(peer).collect(),
@@ -101,15 +109,24 @@ impl From<Role> for Input {
                 partition_epoch,
                 in_sync,
                 followers,
+                successors,
             } => Input::Lead {
+                successors,
                 epoch,
                 partition_epoch,
                 in_sync,
                 followers,
             },
             Role::Follow {
-                epoch, loss_epoch, ..
-            } => Input::Follow { epoch, loss_epoch },
+                epoch,
+                loss_epoch,
+                is_leaving,
+                ..
+            } => Input::Follow {
+                epoch,
+                loss_epoch,
+                is_leaving,
+            },
         }
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 impl Log {
-    /// Drops every record and goes on at `local_start`, behind the end, as a log does whose records from `log_start` on are
+    /// Drops every record and goes on at `local_start`, at or after the end, as a log does whose records from `log_start` on are
     /// in the tier. The log start never moves back. Blocking; after an I/O error the log is unusable until it is opened
     /// again. A crash leaves the log as it was, or the new one.
     ///
@@ -21,7 +21,7 @@ impl Log {
         producers: &[u8],
     ) -> Result<(), LogError> {
         self.check_usable()?;
-        if local_start <= self.end || log_start > local_start {
+        if local_start < self.end || log_start > local_start {
             return Err(LogError::OutOfRange {
                 asked: local_start,
                 start: self.log_start,
@@ -48,7 +48,9 @@ impl Log {
         self.start_job().run()?;
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
-        self.begin_segment()?;
+        if self.active().base_offset() < local_start {
+            self.begin_segment()?;
+        }
         self.reclaim(usize::MAX)?;
         self.unsynced.clear();
         files::sync_dirs(&*self.env.disk, &files::dirs_to_root(self.key))?;

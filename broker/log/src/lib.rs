@@ -9,6 +9,7 @@
 mod anew;
 mod append_times;
 mod close;
+mod committed;
 mod config;
 mod disk;
 mod env;
@@ -54,7 +55,7 @@ pub use jobs::{EpochJob, StartJob, SyncJob};
 pub use journal::{Checkpoint, Journal, JournalLimits, JournalReport};
 pub use local::LocalRetention;
 pub use log::Log;
-pub use marks::{MarkState, MarkStore};
+pub use marks::{CommitMark, MarkState, MarkStore};
 pub use producers::{ProducerCheck, highest_producer_id, producers_after};
 pub use recovery::{Cut, RecoveryReport};
 pub use sealed::{SealedSegment, SegmentContext};

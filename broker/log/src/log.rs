@@ -134,6 +134,11 @@ impl Log {
         self.epochs.last()
     }
 
+    /// The offset at which the first epoch in the epochs file began.
+    pub fn epochs_start(&self) -> Option<Offset> {
+        self.epochs.start()
+    }
+
     /// Whether this epoch has begun, so that batches may be appended under it.
     pub fn may_append(&self, epoch: LeaderEpoch) -> bool {
         self.begun == Some(epoch)

@@ -1,4 +1,4 @@
-//! Sync marks: the recorded synced end of each partition (`docs/format/marks.md`).
+//! Sync marks: the recorded synced end and high watermark of each partition (`docs/format/marks.md`).
 
 mod open;
 mod shard;
@@ -8,7 +8,7 @@ mod tests;
 
 use crate::error::is_full;
 use crate::{Disk, LogError, PartitionKey};
-use headwater_record::Offset;
+use headwater_record::{LeaderEpoch, Offset};
 use shard::Shard;
 use slot::Mark;
 use std::io;
@@ -40,6 +40,15 @@ pub enum MarkState {
     /// There is none, and there are slots that no longer decode, one of which may have been this partition's: the whole
     /// recovered log counts as below the mark.
     Lost,
+}
+
+/// A persisted high watermark. It lags behind the real one, and is zero in marks of feature level 6 and below.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CommitMark {
+    /// All records below were committed.
+    pub end: Offset,
+    /// The leader epoch in which that held. A loss that is recorded for a later epoch invalidates the mark.
+    pub epoch: LeaderEpoch,
 }
 
 /// Sync marks: `marks/shard-<n>`, two checksummed slots per partition.
@@ -123,7 +132,8 @@ impl MarkStore {
             if files.get(key) == Some(synced_end) {
                 continue;
             }
-            if let Err(error) = self.write_one(&mut files, key, synced_end) {
+            let committed = files.committed(key);
+            if let Err(error) = self.write_one(&mut files, key, synced_end, committed) {
                 if !is_full(&error) {
                     return Err(failed("write", shard)(error));
                 }
@@ -134,6 +144,28 @@ impl MarkStore {
             }
         }
         result
+    }
+
+    /// The high watermark that was last written for the partition.
+    pub fn committed(&self, key: PartitionKey) -> CommitMark {
+        self.lock(self.shard_of(key)).committed(key)
+    }
+
+    /// Writes a partition's high watermark. It is durable after the next `sync`.
+    pub fn write_committed(
+        &self,
+        key: PartitionKey,
+        committed: CommitMark,
+    ) -> Result<(), LogError> {
+        self.check_usable()?;
+        let shard = self.shard_of(key);
+        let mut files = self.lock(shard);
+        if files.committed(key) == committed {
+            return Ok(());
+        }
+        let synced_end = files.put_off.get(&key).copied().or(files.get(key));
+        self.write_one(&mut files, key, synced_end.unwrap_or_default(), committed)
+            .map_err(failed("write", shard))
     }
 
     /// Makes the marks written so far durable. Blocking.
@@ -154,9 +186,11 @@ impl MarkStore {
     /// so that later damage to one never brings the higher end back. Blocking.
     pub fn lower(&self, key: PartitionKey, end: Offset) -> Result<(), LogError> {
         let shard = self.shard_of(key);
+        let mut committed = self.committed(key);
+        committed.end = committed.end.min(end);
         for _side in 0..2 {
             self.check_usable()?;
-            self.write_one(&mut self.lock(shard), key, end)
+            self.write_one(&mut self.lock(shard), key, end, committed)
                 .map_err(failed("write", shard))?;
             self.sync(shard)?;
         }
@@ -194,11 +228,18 @@ impl MarkStore {
         Ok(())
     }
 
-    fn write_one(&self, shard: &mut Shard, key: PartitionKey, end: Offset) -> io::Result<()> {
+    fn write_one(
+        &self,
+        shard: &mut Shard,
+        key: PartitionKey,
+        end: Offset,
+        committed: CommitMark,
+    ) -> io::Result<()> {
         let generation = self.generation.fetch_add(1, Ordering::Relaxed) + 1;
         shard.write(&Mark {
             key,
             synced_end: end,
+            committed,
             generation,
         })
     }

@@ -51,6 +51,8 @@ impl Log {
             };
             return Ok((log, report));
         }
-        tail::recover(opening)
+        let (log, report) = tail::recover(opening)?;
+        log.clamp_commit_mark()?;
+        Ok((log, report))
     }
 }

@@ -136,15 +136,11 @@ impl Trash {
         Ok(())
     }
 
-    /// Takes out of use what this disk has of partitions that others hold in its place: that may have come about while
-    /// nobody used it. To be called before any log is opened.
-    pub fn delete_replicas(
-        &mut self,
-        is_held: impl Fn(PartitionKey) -> bool,
-    ) -> Result<(), LogError> {
+    /// The partitions that have a directory on this disk.
+    pub fn stored_replicas(&self) -> Result<Vec<PartitionKey>, LogError> {
         let topics = Path::new(TOPICS_DIR);
         let list = |dir: &Path| self.env.disk.list(dir).map_err(failed("list", dir));
-        let mut others = Vec::new();
+        let mut stored = Vec::new();
         for (name, _) in list(topics)? {
             let Some(Entry::Topic(topic)) = Entry::parse(&name) else {
                 continue;
@@ -152,13 +148,10 @@ impl Trash {
             for (name, _) in list(&topics.join(&name))? {
                 let index = name.parse().ok();
                 let index = index.filter(|index: &u32| index.to_string() == name);
-                let key = index.map(|index| PartitionKey { topic, index });
-                others.extend(key.filter(|key| !is_held(*key)));
+                stored.extend(index.map(|index| PartitionKey { topic, index }));
             }
         }
-        others
-            .into_iter()
-            .try_for_each(|key| self.delete_replica(key))
+        Ok(stored)
     }
 
     /// Topics of which the metadata waits to hear that nothing is left. Those without a directory are `finished` by a step
@@ -526,20 +519,13 @@ mod tests {
     }
 
     #[test]
-    fn a_start_gives_up_the_replicas_that_others_have_since() {
+    fn the_stored_replicas_are_those_with_a_directory_in_use() {
         let disk = setup();
         let (mut trash, _) = Trash::open(env(&disk), |_| TopicFate::Keep).unwrap();
-        let held = |of: PartitionKey| of.topic == KEPT && of.index == 1;
-        trash.delete_replicas(held).unwrap();
-        finish(&mut trash, 100);
-        assert_eq!(files_below(&disk, &topic_dir(KEPT).join("1")), 3);
-        assert_eq!(
-            disk.files()
-                .iter()
-                .filter(|(path, _)| path.starts_with(TOPICS_DIR))
-                .count(),
-            3
-        );
+        trash.delete_replica(key(KEPT, 0)).unwrap();
+        let mut stored = trash.stored_replicas().unwrap();
+        stored.retain(|key| key.topic == KEPT);
+        assert_eq!(stored, [key(KEPT, 1)]);
     }
 
     #[test]

@@ -80,6 +80,12 @@ findings! {
     DataLoss "DATA_LOSS" Critical,
         "Records that were synced cannot be read any more.",
         "check the disk and bring all replicas in sync, which repairs it; without a sound replica, consumers get DATA_LOSS for this range and can resume after it";
+    TruncationRefused "TRUNCATION_REFUSED" Critical,
+        "A replica holds committed records that its leader lacks. It keeps them and stays out of the ISR.",
+        "copy the named directory, then choose one history as docs/operations/cluster.md describes";
+    RemovedReplicaKept "REMOVED_REPLICA_KEPT" Critical,
+        "A replica was moved away, but the new leader lacks its committed records. Its files are kept.",
+        "stop the producers and move the partition back to this broker with `headwater cluster move`";
     ReplicaRebuilt "REPLICA_REBUILT" Warning,
         "A damaged replica was replaced by a copy of the leader's.",
         "check the disk; restart the broker to clear this finding";

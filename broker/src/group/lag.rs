@@ -84,7 +84,7 @@ async fn offsets_elsewhere(
 ) -> BTreeMap<PartitionKey, Range<Offset>> {
     let image = broker.image();
     let read = groups.iter().flat_map(|group| &group.offsets);
-    let absent = read.filter(|(key, _)| broker.registry.get(*key).is_none());
+    let absent = read.filter(|(key, _)| !broker.holds(*key));
     let leaders =
         absent.filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))));
     let leaders: BTreeSet<_> = leaders.collect();
@@ -129,6 +129,7 @@ fn look(
             let shown = broker
                 .registry
                 .get(*partition)
+                .filter(|_| broker.holds(*partition))
                 .and_then(|handle| handle.published());
             let here = shown
                 .as_ref()

@@ -33,7 +33,7 @@ struct Between<'a> {
     before: &'a Image,
     after: &'a Image,
     own: BrokerId,
-    /// Brokers have come, gone or started again: replicas are told, whose partitions are the same.
+    /// Brokers or the feature level have changed, which can change the role of a partition that is the same.
     has_other_peers: bool,
 }
 
@@ -44,7 +44,8 @@ impl Changes {
             before,
             after,
             own,
-            has_other_peers: peers(before) != peers(after),
+            has_other_peers: peers(before) != peers(after)
+                || before.feature_level() != after.feature_level(),
         };
         let same_defaults = before.topic_defaults() == after.topic_defaults();
         let all_same = same_defaults && !between.has_other_peers;
@@ -93,7 +94,7 @@ impl Changes {
 
     /// Whether there is something to unlink, or to be confirmed as gone.
     pub(super) fn leave_files(&self) -> bool {
-        !self.deleted.is_empty() || !self.taken_away.is_empty() || !self.unseen.is_empty()
+        !self.deleted.is_empty() || !self.unseen.is_empty()
     }
 
     /// A start knows them all, and no topic comes and goes with one command.

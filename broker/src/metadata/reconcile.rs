@@ -1,6 +1,7 @@
 //! The thread that makes this broker's partitions what the newest image says: opens, closes and configures them, tells
 //! them to lead or to follow, and removes the files of those that are gone. The metadata never waits for it.
 
+mod disposal;
 mod repair;
 
 use std::collections::HashSet;
@@ -49,6 +50,8 @@ pub struct Reconciler {
     pub image: Arc<Image>,
     /// Replicas whose logs could not be opened.
     pub unopened: HashSet<PartitionKey>,
+    /// Replicas that moved away. Their logs stay open until the leader has confirmed that it holds their records.
+    pub removed: HashSet<PartitionKey>,
 }
 
 /// What connects the reconciler with the metadata.
@@ -79,6 +82,7 @@ impl Reconciler {
         loop {
             if Instant::now() >= repair_due {
                 has_trash |= self.repair(link, &mut reported);
+                has_trash |= self.dispose();
                 repair_due = Instant::now() + REPAIR_INTERVAL;
             }
             let wait = match has_trash {
@@ -97,6 +101,7 @@ impl Reconciler {
             link.news.try_iter().for_each(drop);
             let image = link.image.load_full();
             let revision = image.revision().0;
+            has_trash |= !self.removed.is_empty();
             let changes = self.carry_out(image, false);
             has_trash |= changes.leave_files();
             if changes.topology {
@@ -115,24 +120,15 @@ impl Reconciler {
             self.configure(*topic);
         }
         // Ahead of them too: a new leader goes on behind what the tier holds, which also need not stay on the disk.
-        for &key in &changes.tiered {
-            let partition = self.image.partition(key);
-            if let Some(tiered) = partition.and_then(|partition| self.tiered_of(partition)) {
-                let shard = self.registry.shard_of(key);
-                shard.send(Message::To(key, tiered.into()));
-            }
-        }
-        for &key in &changes.roles {
-            if let Some(partition) = self.image.partition(key) {
-                let role = Role::of(&self.image, partition, self.own);
-                self.registry.shard_of(key).send(Message::Role(key, role));
-            }
-        }
-        self.open(&changes.opened, clean);
+        changes.tiered.iter().for_each(|key| self.send_tiered(*key));
+        changes.roles.iter().for_each(|key| self.send_role(*key));
+        self.update_removed(&changes.taken_away);
+        let is_new = |key: &PartitionKey| self.registry.get(*key).is_none();
+        let opened: Vec<_> = changes.opened.iter().copied().filter(is_new).collect();
+        self.open(&opened, clean);
         for &(topic, partitions) in &changes.deleted {
             self.delete(topic, partitions);
         }
-        self.take_away(&changes.taken_away);
         self.trash
             .await_confirmation(changes.unseen.iter().map(|topic| topic.0));
         self.metrics.topics.set(self.image.topics().count() as i64);
@@ -143,6 +139,21 @@ impl Reconciler {
             self.metrics.leaders.set(led.count() as i64);
         }
         changes
+    }
+
+    fn send_tiered(&self, key: PartitionKey) {
+        let partition = self.image.partition(key);
+        if let Some(tiered) = partition.and_then(|partition| self.tiered_of(partition)) {
+            let shard = self.registry.shard_of(key);
+            shard.send(Message::To(key, tiered.into()));
+        }
+    }
+
+    fn send_role(&self, key: PartitionKey) {
+        if let Some(partition) = self.image.partition(key) {
+            let role = Role::of(&self.image, partition, self.own);
+            self.registry.shard_of(key).send(Message::Role(key, role));
+        }
     }
 
     /// Opens partitions on all shards at once.
@@ -222,16 +233,6 @@ impl Reconciler {
         self.close((0..partitions).map(|index| topic.partition(PartitionIdx(index))));
         if let Err(error) = self.trash.delete(topic.0) {
             tracing::error!(%topic, %error, "the files of a deleted topic stay until the next start");
-        }
-    }
-
-    /// The same for replicas that other brokers have in this one's place.
-    fn take_away(&mut self, keys: &[PartitionKey]) {
-        self.close(keys.iter().copied());
-        for &key in keys {
-            if let Err(error) = self.trash.delete_replica(key) {
-                tracing::error!(?key, %error, "cannot delete the files of a removed replica");
-            }
         }
     }
 

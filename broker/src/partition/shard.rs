@@ -265,7 +265,12 @@ impl Shard {
                 }
             }
             Output::NeedTruncate => self.cuts.push(key),
-            Output::ChangeInSync(proposed) => self.env.in_sync.propose(key, proposed),
+            Output::ChangeInSync(proposed) => {
+                if let Some(Peer { broker, .. }) = proposed.resigns_for {
+                    tracing::warn!(?key, follower = %broker, "resigning: a follower holds records that this leader lacks");
+                }
+                self.env.in_sync.propose(key, proposed);
+            }
         }
     }
 
@@ -288,6 +293,9 @@ impl Shard {
             synced_end: log.synced_end(),
             leads: slot.role.leads(),
             leader_epoch: slot.replica.leader_epoch(),
+            role_epoch: slot.role.epoch(),
+            agreement: slot.replica.agreement(),
+            unverified: slot.replica.unverified(),
             size_bytes: log.size_bytes(),
             segments: log.segment_count(),
             sealed_end: log.sealed_end(),

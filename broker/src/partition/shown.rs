@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use arc_swap::ArcSwapOption;
+use headwater_core::replica::{Agreement, Unverified};
 use headwater_log::{LogView, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -21,6 +22,12 @@ pub struct Published {
     pub leads: Option<LeaderEpoch>,
     /// The same, once readers may be told of the high watermark.
     pub leader_epoch: Option<LeaderEpoch>,
+    /// The epoch of its role, as leader or follower.
+    pub role_epoch: LeaderEpoch,
+    /// For a follower, how its log compares with the leader's in that epoch.
+    pub agreement: Agreement,
+    /// Set while it leads with a log that may be an old copy.
+    pub unverified: Option<Unverified>,
     /// Bytes on disk.
     pub size_bytes: u64,
     /// Segments on disk.

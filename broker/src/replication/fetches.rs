@@ -90,7 +90,7 @@ impl Lane {
             said: None,
             is_unsaid: false,
         });
-        if !is_same_place(&wanted.fetch, &fetch) {
+        if !wanted.fetch.is_same_request(&fetch) {
             state.answered.remove(&key);
         }
         wanted.fetch = fetch;
@@ -175,17 +175,12 @@ impl State {
             wanted.is_unsaid = false;
             let said = wanted.said.replace(fetch);
             if said != Some(fetch) {
-                let asks = !said.is_some_and(|said| is_same_place(&said, &fetch));
+                let asks = !said.is_some_and(|said| said.is_same_request(&fetch));
                 news.push(Said { key, fetch, asks });
             }
         }
         news
     }
-}
-
-/// Whether the answer to both is the same.
-fn is_same_place(a: &Fetch, b: &Fetch) -> bool {
-    (a.leader_epoch, a.from, a.last_epoch) == (b.leader_epoch, b.from, b.last_epoch)
 }
 
 #[cfg(test)]
@@ -209,6 +204,9 @@ mod tests {
             from: Offset::new(from),
             last_epoch: None,
             stored_end: Offset::new(stored_end),
+            log_start: None,
+            refused_truncation: None,
+            is_leaving: false,
         }
     }
 

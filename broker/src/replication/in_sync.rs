@@ -62,6 +62,7 @@ impl InSyncProposals {
             leader_epoch: proposed.leader_epoch,
             partition_epoch: proposed.partition_epoch,
             in_sync: proposed.in_sync,
+            resigns_for: proposed.resigns_for,
         };
         next.take(IN_SYNC_CHANGES_PER_COMMAND_MAX)
             .map(change)

@@ -64,7 +64,7 @@ struct Place {
     /// The next publication names it.
     is_watched: bool,
     /// High watermark and log start, as the follower knows them.
-    told: (Offset, Offset),
+    told: Option<(Offset, Offset)>,
     /// Its records cannot be read, and that was logged.
     has_failed: bool,
     /// The log end when the follower began to copy for a move.
@@ -173,6 +173,7 @@ impl Session {
         {
             if place.handle.published().is_some() {
                 place.fetch = Some(fetch);
+                place.told = place.told.filter(|_| !fetch.is_leaving);
                 return self.ready.push_back(number);
             }
             // The replica may have been closed and opened anew, under another handle.
@@ -192,7 +193,7 @@ impl Session {
                 handle,
                 fetch: Some(fetch),
                 is_watched: false,
-                told: (Offset::ZERO, Offset::ZERO),
+                told: (!fetch.is_leaving).then_some((Offset::ZERO, Offset::ZERO)),
                 has_failed: false,
                 backlog_end: None,
             },
@@ -230,7 +231,7 @@ impl Session {
     async fn answer(&mut self, number: usize, bytes_max: usize) -> Option<v1::ReplicateAnswer> {
         let place = self.places.get_mut(&number)?;
         let fetch = place.fetch?;
-        let (news, published) = place.news(&fetch, &self.waiter, number);
+        let (news, published) = place.news(self.follower, &fetch, &self.waiter, number);
         let is_late = self.late.remove(&number);
         let mut divergence = None;
         let mut batches = bytes::Bytes::new();
@@ -286,7 +287,7 @@ impl Session {
             ref view,
             ..
         } = *published?;
-        place.told = (high_watermark, view.log_start());
+        place.told = Some((high_watermark, view.log_start()));
         if divergence.is_some() || !batches.is_empty() {
             place.fetch = None;
         }
@@ -319,13 +320,14 @@ impl Place {
     /// What there is for the follower. If there is nothing, the next publication wakes the session.
     fn news(
         &mut self,
+        follower: BrokerId,
         fetch: &Fetch,
         waiter: &Arc<Waiter>,
         number: usize,
     ) -> (News, Option<Arc<Published>>) {
         loop {
             let published = self.handle.published();
-            let news = self.compare(fetch, published.as_deref());
+            let news = self.compare(follower, fetch, published.as_deref());
             if !matches!(news, News::None | News::Bounds) || self.is_watched {
                 return (news, published);
             }
@@ -335,7 +337,7 @@ impl Place {
         }
     }
 
-    fn compare(&self, fetch: &Fetch, published: Option<&Published>) -> News {
+    fn compare(&self, follower: BrokerId, fetch: &Fetch, published: Option<&Published>) -> News {
         let Some(published) = published else {
             return match self.handle.shown.is_opening() {
                 true => News::None,
@@ -350,12 +352,15 @@ impl Place {
             Some(LeaderEpoch(_)) | None => return News::None,
         }
         if let Some(diverged) = fetch.divergence_in(view) {
-            return News::Divergence(diverged);
+            return match &published.unverified {
+                Some(leader) if leader.is_behind(follower, fetch) => News::None,
+                _ => News::Divergence(diverged),
+            };
         }
-        if fetch.from < view.end() {
+        if fetch.from < view.end() && !fetch.is_leaving {
             return News::Records;
         }
-        match self.told == (published.high_watermark, view.log_start()) {
+        match self.told == Some((published.high_watermark, view.log_start())) {
             true => News::None,
             false => News::Bounds,
         }

@@ -35,6 +35,9 @@ pub(super) fn fetch(said: &Said) -> v1::ReplicateFetch {
         last_epoch: fetch.last_epoch.map(|epoch| epoch.0 as i32),
         stored_end: fetch.stored_end.to_i64(),
         asks,
+        log_start: fetch.log_start.map(Offset::to_i64),
+        refused_truncation: fetch.refused_truncation.map(Offset::to_i64),
+        leaving: fetch.is_leaving,
     }
 }
 
@@ -47,6 +50,9 @@ pub(super) fn said(fetch: &v1::ReplicateFetch) -> Result<Said, WireError> {
             from: offset(fetch.from)?,
             last_epoch: fetch.last_epoch.map(epoch).transpose()?,
             stored_end: offset(fetch.stored_end)?,
+            log_start: fetch.log_start.map(offset).transpose()?,
+            refused_truncation: fetch.refused_truncation.map(offset).transpose()?,
+            is_leaving: fetch.leaving,
         },
         asks: fetch.asks,
     })
@@ -84,8 +90,11 @@ pub(super) fn answered(answer: v1::ReplicateAnswer) -> Result<Answered, WireErro
             leader_epoch,
             from,
             last_epoch: divergence.last_epoch.map(epoch).transpose()?,
-            // The answer does not depend on it.
+            // The answer does not depend on the rest.
             stored_end: from,
+            log_start: None,
+            refused_truncation: None,
+            is_leaving: false,
         };
         return Ok(Answered {
             key,

@@ -232,10 +232,6 @@ fn open_all(
         _ => TopicFate::Unknown,
     };
     let (mut trash, _) = Trash::open(log.clone(), fate)?;
-    trash.delete_replicas(|key| {
-        let known = image.partition(key);
-        known.is_none_or(|partition| partition.replicas.contains(&broker_id))
-    })?;
     let unconfirmed = image.tombstones();
     let unconfirmed = unconfirmed.filter(|(_, tombstone)| tombstone.brokers.contains(&broker_id));
     trash.await_confirmation(unconfirmed.map(|(id, _)| id.0));
@@ -273,9 +269,11 @@ fn open_all(
         metrics: metrics.clone(),
         image: Arc::default(),
         unopened: HashSet::new(),
+        removed: HashSet::new(),
     };
     let started = Instant::now();
     reconciler.carry_out(image, found.clean);
+    reconciler.open_removed(found.clean)?;
     // A partition that could not be opened still needs to know that its mark may be lost.
     if reconciler.unopened.is_empty() {
         marks.settle()?;

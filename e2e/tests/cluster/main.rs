@@ -11,6 +11,7 @@ mod fixture;
 mod foreign;
 mod load;
 mod lost_disk;
+mod no_loss;
 mod quorum;
 mod recovery;
 mod replicas;

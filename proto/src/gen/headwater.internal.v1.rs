@@ -2962,6 +2962,15 @@ pub struct ReplicateFetch {
     /// Otherwise it only says how far it has stored what it has.
     #[prost(bool, tag = "7")]
     pub asks: bool,
+    /// Its durable log start. Absent from brokers of feature level 6 and below.
+    #[prost(int64, optional, tag = "8")]
+    pub log_start: ::core::option::Option<i64>,
+    /// It refused to truncate to this offset, because it holds committed records from there on.
+    #[prost(int64, optional, tag = "9")]
+    pub refused_truncation: ::core::option::Option<i64>,
+    /// It was removed from the replicas. It is answered even without news, and then deletes its log.
+    #[prost(bool, tag = "10")]
+    pub leaving: bool,
 }
 /// What the leaders' broker says.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -3018,7 +3027,7 @@ pub struct ReplicateDivergence {
     /// Where the leader's log starts, if copies begin later: what lies between is in the tier.
     #[prost(int64, tag = "5")]
     pub log_start: i64,
-    /// The producer state where copies begin, as a snapshot file holds it, for a follower that ends before that.
+    /// The producer state where copies begin, as a snapshot file holds it, for a follower that begins anew there.
     #[prost(bytes = "bytes", tag = "6")]
     pub producers: ::prost::bytes::Bytes,
 }

@@ -240,6 +240,7 @@ impl Simulation {
             Step::Reconcile => self.reconcile(broker),
             Step::Tick => {
                 self.repair(broker);
+                self.dispose(broker);
                 self.tick(broker);
                 self.monitor(broker);
                 self.later(id, 500, step);

@@ -46,6 +46,8 @@ pub(super) enum Fault {
     ReplicaDamaged,
     /// The first records of a partition were deleted.
     RecordsDeleted,
+    /// A topic went from three replicas to two, or back.
+    ReplicasChanged,
     /// A topic was deleted. Another one comes in its place.
     TopicDeleted,
 }
@@ -170,6 +172,7 @@ impl Simulation {
             }
             Fault::ReplicaDamaged => return self.damage_replica(victim),
             Fault::RecordsDeleted => return self.delete_records(victim),
+            Fault::ReplicasChanged => return self.change_replicas(victim),
             Fault::TopicDeleted => return self.delete_topic(victim),
             Fault::PowerLost | Fault::Killed | Fault::StoodStill => return false,
         }

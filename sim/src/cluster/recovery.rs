@@ -28,6 +28,14 @@ impl Simulation {
             for replica in &partition.replicas {
                 self.has_all(*replica, key)?;
             }
+            for id in image.brokers().map(|broker| broker.id) {
+                let is_stored = self
+                    .storage(id)
+                    .is_some_and(|it| it.slots.contains_key(&key));
+                if is_stored && !partition.replicas.contains(&id) {
+                    return Err(format!("{id} keeps the removed replica of {key:?}"));
+                }
+            }
         }
         if !self.all_produced() {
             return Err("a producer waits".to_owned());

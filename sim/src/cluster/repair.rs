@@ -2,7 +2,7 @@
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Command, Condition, Repair, ReportReplicas};
-use headwater_core::replica::Input;
+use headwater_core::replica::{Agreement, Disposal};
 
 use super::simulation::Simulation;
 
@@ -16,6 +16,31 @@ impl Simulation {
         });
         slot.map(|slot| slot.condition = Condition::Damaged)
             .is_some()
+    }
+
+    /// Deletes or resets the logs for which that is safe. No fault here may make a leader lack committed records.
+    pub(super) fn dispose(&mut self, id: BrokerId) {
+        let Some(storage) = self.storage(id) else {
+            return;
+        };
+        let slots = storage.slots.iter();
+        let due = slots.filter_map(|(key, slot)| {
+            let agreement = slot.replica.agreement();
+            let is_refused = matches!(agreement, Agreement::LeaderLacks { .. });
+            assert!(!is_refused, "{id} has {agreement:?} in {key:?}");
+            Some((
+                *key,
+                Disposal::of(storage.image.partition(*key)?, id, agreement),
+            ))
+        });
+        for (key, disposal) in due.collect::<Vec<_>>() {
+            let is_disk_idle = self.storage(id).expect("it goes on").rounds.are_idle();
+            match disposal {
+                Disposal::Delete if is_disk_idle => drop(self.delete_replica(id, key)),
+                Disposal::Reset if is_disk_idle => self.reopen_empty(id, key),
+                Disposal::Keep | Disposal::Delete | Disposal::Reset => {}
+            }
+        }
     }
 
     /// Takes the next step for every damaged or offline replica of a broker.
@@ -33,11 +58,7 @@ impl Simulation {
                 Some(Repair::GiveWay | Repair::TakeOffline | Repair::BringOnline) => {
                     conditions.push((key, condition));
                 }
-                Some(Repair::Discard) if is_disk_idle => {
-                    self.note(format_args!("{id} discards {key:?}"));
-                    self.turn(id, key, vec![Input::Abandon]);
-                    self.reopen_empty(id, key);
-                }
+                Some(Repair::Discard) if is_disk_idle => self.reopen_empty(id, key),
                 Some(Repair::Discard) | None => {}
             }
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_core::ids::{BrokerId, Peer};
-use headwater_core::replica::{Fetch, Input, Records};
+use headwater_core::replica::{Fetch, Input, Records, Unverified};
 use headwater_log::PartitionKey;
 use headwater_record::{Offset, batches};
 
@@ -40,18 +40,13 @@ impl Following {
     }
 }
 
-/// Whether the answer to both is the same.
-fn is_same_place(a: &Fetch, b: &Fetch) -> bool {
-    (a.leader_epoch, a.from, a.last_epoch) == (b.leader_epoch, b.from, b.last_epoch)
-}
-
 impl Simulation {
     /// A follower needs something else, or has stored more.
     pub(super) fn fetch(&mut self, id: BrokerId, key: PartitionKey, fetch: Fetch) {
         let storage = self.storage(id).expect("it has just taken a turn");
         let slot = storage.slots.get_mut(&key).expect("it is open");
         let before = slot.following.fetch.replace(fetch);
-        let asks = before.is_none_or(|before| !is_same_place(&before, &fetch));
+        let asks = before.is_none_or(|before| !before.is_same_request(&fetch));
         self.ask_leader(id, key, fetch, asks);
     }
 
@@ -125,6 +120,7 @@ impl Simulation {
         }
         let (view, high_watermark) = (slot.replica.view(), slot.replica.high_watermark());
         let bounds = (high_watermark, view.log_start());
+        let unverified = slot.replica.unverified();
         let mut answers = Vec::new();
         for report in slot.following.reports.values_mut() {
             let (fetch, process) = (report.fetch, report.process);
@@ -132,7 +128,9 @@ impl Simulation {
                 continue;
             }
             if let Some(diverged) = fetch.divergence_in(&view) {
+                let is_behind = |leader: &Unverified| leader.is_behind(report.by.broker, &fetch);
                 if report.asks
+                    && !unverified.as_ref().is_some_and(is_behind)
                     && let Ok(diverged) = diverged.with_producers(&view)
                 {
                     report.asks = false;
@@ -140,8 +138,8 @@ impl Simulation {
                 }
                 continue;
             }
-            let has_records = report.asks && fetch.from < view.end();
-            let has_bounds = tells_bounds && report.told != bounds;
+            let has_records = report.asks && fetch.from < view.end() && !fetch.is_leaving;
+            let has_bounds = tells_bounds && (report.told != bounds || fetch.is_leaving);
             if !has_records && !has_bounds {
                 continue;
             }

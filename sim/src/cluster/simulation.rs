@@ -1,9 +1,9 @@
 //! Time, dice and the queue: one event happens after the other.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, TopicId};
 
 use super::broker::{Broker, ProcessId, Step};
 use super::check::Check;
@@ -55,6 +55,8 @@ pub(super) struct Simulation {
     pub(super) consumers: Vec<Consumer>,
     /// Producers begin nothing new.
     pub(super) is_quiet: bool,
+    /// Topics from which a replica may have been removed.
+    pub(super) shrunk: BTreeSet<TopicId>,
     pub(super) check: Check,
 }
 
@@ -74,6 +76,7 @@ impl Simulation {
             producers: Vec::new(),
             consumers: Vec::new(),
             is_quiet: false,
+            shrunk: BTreeSet::new(),
             check: Check::default(),
         };
         simulation.network.rates = simulation.weather.network;

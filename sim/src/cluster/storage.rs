@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_core::ids::{BrokerEpoch, BrokerId, PartitionIdx, TopicId};
+use headwater_core::ids::{BrokerEpoch, BrokerId, TopicId};
 use headwater_core::metadata::{Condition, EffectiveConfig, Image, Topic};
 use headwater_core::replica::{Input, Replica, ReplicaConfig, Ticket};
 use headwater_core::role::Role;
@@ -78,18 +78,22 @@ fn replica_config(image: &Image, topic: &Topic) -> ReplicaConfig {
     }
 }
 
-/// The partitions of an image of which a broker holds a replica.
-fn held(image: &Image, own: BrokerId) -> impl Iterator<Item = (PartitionKey, &Topic)> {
-    image.all_topics().flat_map(move |topic| {
-        let numbered = (0..).zip(&topic.partitions);
-        let held = numbered.filter(move |(_, partition)| partition.replicas.contains(&own));
-        held.map(move |(index, _)| (topic.id.partition(PartitionIdx(index)), topic))
-    })
+/// The partitions of an image of which a broker is a replica, or still has a `stored` log.
+fn held(image: &Image, own: BrokerId, stored: Vec<PartitionKey>) -> Vec<(PartitionKey, &Topic)> {
+    let all = image.all_partitions();
+    all.filter(|(key, partition)| partition.replicas.contains(&own) || stored.contains(key))
+        .filter_map(|(key, _)| Some((key, image.topic_by_id(TopicId(key.topic))?)))
+        .collect()
 }
 
 impl Storage {
     /// Opens everything as the image says, which has this start's registration.
-    fn open(disk: Arc<dyn Disk>, salt: u64, image: &Image) -> Storage {
+    fn open(
+        disk: Arc<dyn Disk>,
+        salt: u64,
+        image: &Image,
+        may_be_unknown: impl Fn(&str) -> bool,
+    ) -> Storage {
         let marks = Arc::new(MarkStore::open(disk.clone(), 1).expect("marks open"));
         let opened = Journal::open(disk.clone(), &marks, 1, JOURNAL_LIMITS, salt);
         let (journal, replayed) = opened.expect("the journal opens");
@@ -105,8 +109,12 @@ impl Storage {
             topic if image.tombstones().any(|(id, _)| id == topic) => TopicFate::Delete,
             _ => TopicFate::Unknown,
         };
+        // A removed replica of a topic that was deleted since is set aside.
         let (trash, unknown) = Trash::open(env.clone(), fate).expect("topics can be listed");
-        assert!(unknown.is_empty(), "nobody knows the topics {unknown:?}");
+        assert!(
+            unknown.iter().all(|name| may_be_unknown(name)),
+            "nobody knows the topics {unknown:?}"
+        );
         Storage {
             env,
             trash,
@@ -182,7 +190,8 @@ impl Simulation {
             let epoch = own.epoch;
             self.open(id, epoch, &image);
         }
-        for (key, topic) in held(&image, id) {
+        let storage = self.storage(id).expect("it was opened");
+        for (key, topic) in held(&image, id, storage.slots.keys().copied().collect()) {
             let config = replica_config(&image, topic);
             let partition = &topic.partitions[key.index as usize];
             let role = Role::of(&image, partition, id);
@@ -205,13 +214,19 @@ impl Simulation {
     /// The metadata know of a start: what is on the disk is opened.
     fn open(&mut self, id: BrokerId, epoch: BrokerEpoch, image: &Arc<Image>) {
         let (salt, now_ms) = (self.rng.bits(), self.now_ms);
-        let disk = Arc::new(self.brokers[&id].disk.clone());
+        let (disk, shrunk) = (
+            Arc::new(self.brokers[&id].disk.clone()),
+            self.shrunk.clone(),
+        );
         let process = self.process(id).expect("it goes on");
         let registered = process.identity.registered(process.incarnation);
         registered.expect("the disk is well");
         let clean = process.identity.opened().clean;
-        let mut storage = Storage::open(disk, salt, image);
-        for (key, topic) in held(image, id) {
+        let was_shrunk = |name: &str| shrunk.iter().any(|id| id.to_string() == name);
+        let mut storage = Storage::open(disk, salt, image, was_shrunk);
+        let stored = storage.trash.stored_replicas().expect("the disk is well");
+        let held = held(image, id, stored);
+        for &(key, topic) in &held {
             let config = replica_config(image, topic);
             let now = process.now(now_ms);
             let opened = Log::open(&storage.env, key, config.log.clone(), now, clean);
@@ -229,7 +244,7 @@ impl Simulation {
         process.open = Some((epoch, storage));
         let confirmed = process.identity.confirm(process.incarnation, id);
         confirmed.expect("the disk is well");
-        for (key, topic) in held(image, id) {
+        for (key, topic) in held {
             let role = Role::of(image, &topic.partitions[key.index as usize], id);
             self.begin_role(id, key, role);
         }
@@ -253,12 +268,20 @@ impl Simulation {
         self.begin_role(id, key, role);
     }
 
-    /// Deletes a replica's files and opens an empty log in the same role.
-    pub(super) fn reopen_empty(&mut self, id: BrokerId, key: PartitionKey) {
+    /// Closes a replica and deletes its files.
+    pub(super) fn delete_replica(&mut self, id: BrokerId, key: PartitionKey) -> Slot {
+        self.note(format_args!("{id} discards {key:?}"));
+        self.turn(id, key, vec![Input::Abandon]);
         let storage = self.storage(id).expect("it was opened");
-        let Slot { config, role, .. } = storage.slots.remove(&key).expect("it is open");
+        let slot = storage.slots.remove(&key).expect("it is open");
         storage.rounds.forget(key);
         storage.trash.delete_replica(key).expect("the disk is well");
+        slot
+    }
+
+    /// Deletes a replica's files and opens an empty log in the same role.
+    pub(super) fn reopen_empty(&mut self, id: BrokerId, key: PartitionKey) {
+        let Slot { config, role, .. } = self.delete_replica(id, key);
         self.open_partition(id, key, config, role);
     }
 

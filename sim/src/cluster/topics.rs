@@ -1,7 +1,7 @@
 //! Topics, which come and go, and who writes and reads them.
 
-use headwater_core::ids::TopicId;
-use headwater_core::metadata::{Command, CreateTopic, Durability, TopicConfig};
+use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::metadata::{Command, CreateTopic, Durability, TopicConfig, UpdateTopic};
 use headwater_core::names::TopicName;
 
 use super::check::partitions;
@@ -27,6 +27,24 @@ impl Simulation {
             self.create_topic(number);
         }
         self.after(300, Event::LookAfterTopics);
+    }
+
+    /// Removes a replica from each partition of a topic, or adds it again. Returns whether that was proposed.
+    pub(super) fn change_replicas(&mut self, by: BrokerId) -> bool {
+        let (image, name) = (self.check.image.clone(), name(0));
+        let Some(topic) = image.topic(&name).filter(|_| self.process(by).is_some()) else {
+            return false;
+        };
+        let update = UpdateTopic {
+            id: topic.id,
+            expected_revision: topic.revision,
+            partitions: None,
+            replication_factor: Some(if topic.replication_factor == 3 { 2 } else { 3 }),
+            config: topic.config.clone(),
+        };
+        self.shrunk.insert(topic.id);
+        self.propose(by, &Command::UpdateTopic(update));
+        true
     }
 
     fn create_topic(&mut self, number: u64) {

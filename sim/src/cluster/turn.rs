@@ -131,6 +131,7 @@ impl Simulation {
             leader_epoch: proposed.leader_epoch,
             partition_epoch: proposed.partition_epoch,
             in_sync: proposed.in_sync,
+            resigns_for: proposed.resigns_for,
         };
         let (broker, changes) = (id, vec![change]);
         self.propose(id, &Command::ChangeInSync(ChangeInSync { broker, changes }));

@@ -115,6 +115,7 @@ pub enum Command {
     /// broker at a time; once all that a partition is to have are in sync, the others leave and the first one leads.
     MoveReplicas(MoveReplicas),
     /// Has a broker lead a partition that has no leader, with the records that it has. What others may have more is lost.
+    /// From feature level 7 it may name the present leader: replicas then give up the records that it lacks.
     LeadWithLoss {
         /// The partition.
         partition: PartitionKey,
@@ -181,6 +182,9 @@ impl Command {
                 defaults.config.feature_level().max(GROUPS_LEVEL)
             }
             Command::CreateGroupsTopic(_) => GROUPS_LEVEL,
+            Command::ChangeInSync(all) if all.changes.iter().any(|it| it.resigns_for.is_some()) => {
+                SAFETY_LEVEL
+            }
             Command::FenceBroker(_)
             | Command::UnfenceBroker(_)
             | Command::ChangeInSync(_)

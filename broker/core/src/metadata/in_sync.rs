@@ -25,6 +25,9 @@ pub struct InSyncChange {
     pub partition_epoch: u32,
     /// The members beside the leader.
     pub in_sync: Vec<Peer>,
+    /// In place of new members: the leader lacks records that this follower holds. It leaves the ISR and does not stay
+    /// eligible. The follower leads unless another replica is in sync or eligible.
+    pub resigns_for: Option<Peer>,
 }
 
 /// What became of the changes of one command.

@@ -55,6 +55,7 @@ impl World {
     fn set_isr(&mut self, followers: &[u32]) {
         let partition = self.partition();
         let change = InSyncChange {
+            resigns_for: None,
             partition: self.image.all_partitions().next().unwrap().0,
             leader_epoch: partition.leader_epoch,
             partition_epoch: partition.epoch,

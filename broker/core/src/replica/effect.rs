@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ReplicaConfig;
 use super::fetch::{Diverged, Fetch, Records};
-use crate::ids::Peer;
+use crate::ids::{BrokerId, Peer};
 
 /// Names a request that waits for an answer. The driver makes them; a replica only returns them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -94,6 +94,8 @@ pub enum Input {
         in_sync: Vec<Peer>,
         /// The live replicas that are not in sync.
         followers: Vec<Peer>,
+        /// The other in-sync and eligible replicas; `None` below the feature level at which a leader can resign.
+        successors: Option<Vec<BrokerId>>,
     },
     /// Another broker leads the partition.
     Follow {
@@ -101,6 +103,8 @@ pub enum Input {
         epoch: LeaderEpoch,
         /// The last leadership that began without some of what was committed before: what was known of that counts no more.
         loss_epoch: LeaderEpoch,
+        /// This broker was removed from the replicas. It keeps its log until the leader has confirmed the records.
+        is_leaving: bool,
     },
     /// A follower has asked this leader for records.
     Fetched {
@@ -171,6 +175,8 @@ pub struct ProposedInSync {
     pub partition_epoch: u32,
     /// The in-sync replicas beside the leader.
     pub in_sync: Vec<Peer>,
+    /// See [`crate::metadata::InSyncChange::resigns_for`].
+    pub resigns_for: Option<Peer>,
 }
 
 /// What follows from a turn.
@@ -209,7 +215,7 @@ pub enum Outcome {
         /// It had been stored before.
         duplicate: bool,
     },
-    /// The log start is durable.
+    /// The log start is durable on all in-sync replicas.
     StartMoved(Offset),
 }
 

@@ -22,6 +22,12 @@ pub struct Fetch {
     pub last_epoch: Option<LeaderEpoch>,
     /// Everything below is stored there as the durability class demands.
     pub stored_end: Offset,
+    /// Its durable log start; `None` from brokers of feature level 6 and below.
+    pub log_start: Option<Offset>,
+    /// It refused to truncate to this offset, because it holds committed records from there on.
+    pub refused_truncation: Option<Offset>,
+    /// It is no replica any more, and asks only to learn that the leader holds its records.
+    pub is_leaving: bool,
 }
 
 impl Fetch {
@@ -54,7 +60,9 @@ impl Fetch {
             (None, None) => (None, log_end),
             (None, Some(_)) => (None, copy_start),
         };
-        let same = epoch.is_none() || epoch == self.last_epoch;
+        // A leader that does not know the follower's epoch cannot vouch for any of its records. Older followers cannot drop
+        // their log at its end, and would ask the same for ever.
+        let same = epoch == self.last_epoch || (epoch.is_none() && self.log_start.is_none());
         let agrees = same && (copy_start..=end).contains(&self.from);
         let differs = planted::instead(Bug::DivergenceIgnored, !agrees, self.from < copy_start);
         differs.then_some(Diverged {
@@ -64,6 +72,11 @@ impl Fetch {
             log_start: log_start.min(copy_start),
             producers: Bytes::new(),
         })
+    }
+
+    /// Whether an answer to one is an answer to the other.
+    pub fn is_same_request(&self, other: &Fetch) -> bool {
+        (self.position(), self.is_leaving) == (other.position(), other.is_leaving)
     }
 
     /// What the answer depends on.
@@ -96,8 +109,8 @@ pub struct Diverged {
     /// The largest epoch in the leader's log at or below [`Fetch::last_epoch`]; `None` if all there are
     /// later.
     pub epoch: Option<LeaderEpoch>,
-    /// Where that epoch ends there, or where copies of the leader's log begin: if that is behind the
-    /// follower's end, the follower begins anew there.
+    /// Where that epoch ends there, or where copies of the leader's log begin. Without an epoch the
+    /// follower drops its log and begins anew there.
     pub end: Offset,
     /// The leader's log start, if copies begin later: what lies between the two is in the tier.
     pub log_start: Offset,
@@ -108,7 +121,7 @@ pub struct Diverged {
 impl Diverged {
     /// The answer with the producer state, if the follower needs it. Blocking.
     pub fn with_producers(mut self, view: &LogView) -> Result<Diverged, LogError> {
-        if self.fetch.from < view.copy_start() {
+        if self.epoch.is_none() {
             self.producers = view.copy_producers()?.into();
         }
         Ok(self)

@@ -5,10 +5,12 @@
 //! the in-sync set has to be decided first. If it was away for so long that the leader's disk has
 //! only what comes later, it begins anew there.
 
-use bytes::Bytes;
+mod truncation;
+
 use headwater_log::{LogError, Now};
 use headwater_record::{LeaderEpoch, Offset};
 
+pub use self::truncation::Agreement;
 use super::effect::{Output, TurnContext};
 use super::fetch::{Diverged, Fetch, Records};
 use super::local::LocalLog;
@@ -16,35 +18,51 @@ use super::local::LocalLog;
 /// What a follower knows beside its log.
 pub(super) struct Follower {
     pub(super) epoch: LeaderEpoch,
-    /// Where the log has to be cut before anything else, or begun anew if it ends before that.
-    cut_at: Option<Offset>,
-    /// The log start of a log that is begun anew.
-    log_start: Offset,
-    /// Its producer state.
-    producers: Bytes,
+    /// It was removed from the partition's replicas, and copies nothing more.
+    is_leaving: bool,
+    pub(super) agreement: Agreement,
+    /// The leader's response, and the offset to truncate to before anything else.
+    truncation: Option<(Diverged, Offset)>,
     /// They begin with an epoch that the epochs file does not name durably yet.
     epoch_pending: Option<Records>,
 }
 
 impl Follower {
-    pub(super) fn new(epoch: LeaderEpoch) -> Follower {
+    pub(super) fn new(epoch: LeaderEpoch, is_leaving: bool) -> Follower {
         Follower {
             epoch,
-            cut_at: None,
-            log_start: Offset::ZERO,
-            producers: Bytes::new(),
+            is_leaving,
+            agreement: Agreement::Unknown,
+            truncation: None,
             epoch_pending: None,
+        }
+    }
+
+    /// A removal needs a new response from the leader.
+    pub(super) fn set_leaving(&mut self, is_leaving: bool) {
+        if std::mem::replace(&mut self.is_leaving, is_leaving) != is_leaving {
+            self.agreement = Agreement::Unknown;
         }
     }
 
     /// What the leader is to be asked for and told now.
     pub(super) fn fetch(&self, local: &LocalLog) -> Option<Fetch> {
-        let is_ready = self.cut_at.is_none() && !local.failed;
+        let is_ready = self.truncation.is_none() && !local.failed;
         is_ready.then(|| Fetch {
             leader_epoch: self.epoch,
             from: local.log.end(),
             last_epoch: local.log.last_epoch(),
-            stored_end: local.stored_end(),
+            // Its files are about to go, so no leader may count on them.
+            stored_end: match self.is_leaving {
+                true => Offset::ZERO,
+                false => local.stored_end(),
+            },
+            log_start: Some(local.stored_start),
+            refused_truncation: match self.agreement {
+                Agreement::LeaderLacks { from, .. } => Some(from),
+                _ => None,
+            },
+            is_leaving: self.is_leaving,
         })
     }
 
@@ -56,8 +74,13 @@ impl Follower {
         records: Records,
         outputs: &mut Vec<Output>,
     ) {
-        let is_busy = self.cut_at.is_some() || self.epoch_pending.is_some();
-        if records.leader_epoch == self.epoch && !is_busy && !local.failed {
+        let is_busy = self.truncation.is_some() || self.epoch_pending.is_some();
+        if records.leader_epoch != self.epoch || is_busy || local.failed {
+            return;
+        }
+        // A leader sends records only to a log that leads up to its own.
+        self.agreement = Agreement::Confirmed;
+        if !self.is_leaving {
             self.write(local, context, records, outputs);
         }
     }
@@ -86,7 +109,10 @@ impl Follower {
             return;
         }
         let high_watermark = records.high_watermark.min(local.log.end());
-        local.high_watermark = local.high_watermark.max(high_watermark);
+        local.commit(high_watermark);
+        // A restarted leader sends its local start until it knows the high watermark.
+        local.is_verified |=
+            high_watermark == records.high_watermark && high_watermark > local.log.local_start();
         let start = records.log_start.min(local.high_watermark);
         if start > local.log.log_start() {
             local.move_start(start, outputs);
@@ -141,47 +167,45 @@ impl Follower {
     pub(super) fn diverged(
         &mut self,
         local: &LocalLog,
-        diverged: &Diverged,
+        diverged: Diverged,
         outputs: &mut Vec<Output>,
     ) {
         let present = self.fetch(local).map(|fetch| fetch.position());
-        let cut_at = parting(local, diverged);
-        if present == Some(diverged.fetch.position()) && cut_at >= local.high_watermark {
-            self.cut_at = Some(cut_at);
-            self.log_start = diverged.log_start;
-            self.producers = diverged.producers.clone();
-            self.epoch_pending = None;
-            outputs.push(Output::NeedTruncate);
+        if present != Some(diverged.fetch.position()) {
+            return;
+        }
+        match truncation::plan(local, &diverged) {
+            Err(agreement) => self.agreement = agreement,
+            // It would drop its whole log anyway.
+            Ok(_) if self.is_leaving && diverged.epoch.is_none() => {
+                self.agreement = Agreement::Confirmed;
+            }
+            Ok(end) => {
+                self.agreement = Agreement::Unknown;
+                self.truncation = Some((diverged, end));
+                self.epoch_pending = None;
+                outputs.push(Output::NeedTruncate);
+            }
         }
     }
 
     /// Cuts the log where it has to be cut, or begins it anew. Blocking.
     pub(super) fn truncate(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
-        match self.cut_at.take() {
-            Some(start) if !local.failed && start > local.log.end() => {
-                local.begin_anew(self.log_start, start, &std::mem::take(&mut self.producers))
+        let Some((diverged, end)) = self.truncation.take().filter(|_| !local.failed) else {
+            return Ok(());
+        };
+        match truncation::apply(local, &diverged, end) {
+            // The batch that has to go holds the local start.
+            Err(LogError::OutOfRange { .. }) => {
+                self.agreement = Agreement::DiffersBelowStart;
+                Ok(())
             }
-            Some(end) if !local.failed => local.log.truncate(end),
-            _ => Ok(()),
+            result => result,
         }
     }
 
     /// The leader waits for what was written to be stored.
     pub(super) fn finish(&self, local: &LocalLog, outputs: &mut Vec<Output>) {
         local.need_sync(outputs);
-    }
-}
-
-/// Where this log and the leader's part, as far as the answer tells.
-fn parting(local: &LocalLog, diverged: &Diverged) -> Offset {
-    let Some(epoch) = diverged.epoch else {
-        return diverged.end;
-    };
-    match local.log.epoch_end(epoch) {
-        Some((own, end)) if own == epoch => end.min(diverged.end),
-        // An earlier epoch, about which the leader is asked next.
-        Some((_, end)) => end,
-        // All that is here is of later epochs.
-        None => local.log.local_start(),
     }
 }

@@ -6,10 +6,12 @@
 //! metadata for another set.
 
 mod append;
+mod deletion;
 mod duplicate;
 mod in_sync;
 mod lease;
 mod order;
+mod resignation;
 mod waiting;
 
 use std::collections::VecDeque;
@@ -17,15 +19,16 @@ use std::collections::VecDeque;
 use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
+use self::deletion::Deletions;
 use self::in_sync::InSync;
 use self::order::OrderWindows;
+pub use self::resignation::Unverified;
 use self::waiting::WaitingAppends;
-use super::effect::{
-    Append, OrderStream, Outcome, Output, ProposedInSync, Refusal, Ticket, TurnContext,
-};
+use super::effect::{Append, OrderStream, Output, ProposedInSync, Refusal, Ticket, TurnContext};
 use super::fetch::Fetch;
 use super::local::LocalLog;
-use crate::ids::Peer;
+use crate::ids::{BrokerId, Peer};
+use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
 
 /// What a leader knows beside its log.
@@ -34,28 +37,33 @@ pub(super) struct Leader {
     in_sync: InSync,
     /// Where the log ended when the leadership began. Readers may have been told of a high watermark
     /// up to here that this broker has not heard of.
-    found_end: Offset,
+    found_end: LogEnd,
+    /// See [`super::Input::Lead`].
+    successors: Option<Vec<BrokerId>>,
+    /// It has asked the metadata to resign for this follower, and commits nothing meanwhile.
+    resigns_for: Option<Peer>,
     /// Appends that wait for the epochs file to name the present epoch, durably.
     epoch_pending: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
     /// The log end when followers last failed to confirm an append without the lease.
     stalled_end: Offset,
     windows: OrderWindows,
-    /// Delete-records requests that wait for the new log start to be durable.
-    pending_starts: VecDeque<(Offset, Ticket)>,
+    deletions: Deletions,
 }
 
 impl Leader {
-    pub(super) fn new(epoch: LeaderEpoch, found_end: Offset) -> Leader {
+    pub(super) fn new(epoch: LeaderEpoch, found_end: LogEnd) -> Leader {
         Leader {
             epoch,
             in_sync: InSync::default(),
             found_end,
+            successors: None,
+            resigns_for: None,
             epoch_pending: None,
             waiting: WaitingAppends::default(),
             stalled_end: Offset::ZERO,
             windows: OrderWindows::default(),
-            pending_starts: VecDeque::new(),
+            deletions: Deletions::default(),
         }
     }
 
@@ -68,8 +76,15 @@ impl Leader {
         (epoch, partition_epoch): (LeaderEpoch, u32),
         in_sync: &[Peer],
         followers: &[Peer],
+        successors: Option<Vec<BrokerId>>,
     ) {
         assert!(self.epoch <= epoch, "leader epochs never go back");
+        local.committed.enter(epoch, LeaderEpoch::default());
+        self.successors = successors;
+        self.deletions.forget_reports();
+        if partition_epoch != self.in_sync.partition_epoch() {
+            self.resigns_for = None;
+        }
         if epoch != self.epoch {
             // What followers have reported under an earlier epoch may have been cut since.
             self.in_sync = InSync::default();
@@ -83,17 +98,31 @@ impl Leader {
 
     /// Whether readers can be told of the high watermark: everything that was found is committed.
     pub(super) fn serves(&self, local: &LocalLog) -> bool {
-        let shows_all = local.high_watermark >= self.found_end;
-        planted::instead(Bug::ServesAtOnce, shows_all, true) && !local.is_behind_tier()
+        let shows_all = local.high_watermark >= self.found_end.offset;
+        planted::instead(Bug::ServesAtOnce, shows_all, true)
+            && !local.is_behind_tier()
+            && !self.is_resigning()
+    }
+
+    pub(super) fn is_resigning(&self) -> bool {
+        self.resigns_for.is_some()
+    }
+
+    pub(super) fn unverified(&self, local: &LocalLog) -> Option<Unverified> {
+        let successors = self.successors.as_ref().filter(|_| !local.is_verified)?;
+        Some(Unverified {
+            end: self.found_end,
+            successors: successors.clone(),
+        })
     }
 
     /// Moves the high watermark to where all in-sync replicas are, if there are enough of them.
     fn advance(&self, local: &mut LocalLog) {
-        if self.in_sync.count() >= local.config.min_in_sync {
+        if self.in_sync.count() >= local.config.min_in_sync && !self.is_resigning() {
             let own_end = local.stored_end();
             let stored_end = self.in_sync.least_stored_end(own_end);
             let stored_end = planted::instead(Bug::HighWatermarkAhead, stored_end, own_end);
-            local.high_watermark = local.high_watermark.max(stored_end);
+            local.commit(stored_end);
         }
     }
 
@@ -108,6 +137,9 @@ impl Leader {
         self.enforce_lease(local, context, outputs);
         self.advance(local);
         self.fail_overdue(local, context, outputs);
+        let (followers, now_ms) = (self.in_sync.counted(), context.now.monotonic_ms);
+        self.deletions
+            .complete(local.stored_start, followers, now_ms, outputs);
         let (stored_end, high_watermark) = (local.stored_end(), local.high_watermark);
         let waiting = &mut self.waiting;
         let some_wait = waiting.answer_up_to(stored_end, high_watermark, outputs);
@@ -120,13 +152,29 @@ impl Leader {
     /// have other records, written under an earlier leader.
     pub(super) fn fetched(
         &mut self,
-        local: &LocalLog,
+        local: &mut LocalLog,
         context: &TurnContext,
         by: Peer,
         fetch: &Fetch,
         outputs: &mut Vec<Output>,
     ) {
-        if fetch.leader_epoch != self.epoch || fetch.divergence(&local.log).is_some() {
+        if fetch.leader_epoch != self.epoch || fetch.is_leaving || !self.in_sync.has(by) {
+            return;
+        }
+        if fetch.divergence(&local.log).is_some() {
+            let (unverified, committed) = (self.unverified(local), local.committed.end());
+            let may_resign = self.successors.is_some() && !self.is_resigning();
+            if may_resign && resignation::is_due(unverified.as_ref(), committed, (by, fetch)) {
+                self.resigns_for = Some(by);
+                self.ask_in_sync(local, context, outputs);
+            }
+            return;
+        }
+        local.is_verified |= self.successors.iter().flatten().any(|id| *id == by.broker);
+        let log_start = fetch.log_start.unwrap_or(Offset::MAX);
+        self.deletions.report(by, log_start);
+        // It would bring deleted records back if it joined the ISR and were elected.
+        if log_start < local.stored_start && self.in_sync.counted().all(|peer| peer != by) {
             return;
         }
         let stored_end = fetch.stored_end.min(fetch.from);
@@ -153,6 +201,8 @@ impl Leader {
     /// Whether followers are behind, or the metadata has to say who is in sync.
     pub(super) fn awaits_followers(&self, local: &LocalLog) -> bool {
         self.in_sync.is_awaited(local.log.end())
+            || self.is_resigning()
+            || !self.deletions.is_empty()
     }
 
     pub(super) fn add_lags(&self, local: &LocalLog, now_ms: u64, lags: &mut FollowerLags) {
@@ -165,12 +215,17 @@ impl Leader {
             return;
         }
         // An earlier leader may have committed all that was found.
-        let committed = local.high_watermark.max(self.found_end);
-        if let Some(in_sync) = self.in_sync.ask(committed, context.now.monotonic_ms) {
+        let committed = local.high_watermark.max(self.found_end.offset);
+        let wanted = match self.resigns_for {
+            Some(_) => Some(Vec::new()),
+            None => self.in_sync.ask(committed, context.now.monotonic_ms),
+        };
+        if let Some(in_sync) = wanted {
             outputs.push(Output::ChangeInSync(ProposedInSync {
                 leader_epoch: self.epoch,
                 partition_epoch: self.in_sync.partition_epoch(),
                 in_sync,
+                resigns_for: self.resigns_for,
             }));
         }
     }
@@ -182,6 +237,7 @@ impl Leader {
     pub(super) fn delete_records(
         &mut self,
         local: &mut LocalLog,
+        context: &TurnContext,
         ticket: Ticket,
         before: Option<Offset>,
         outputs: &mut Vec<Output>,
@@ -202,18 +258,10 @@ impl Leader {
             outputs.push(Output::Complete(ticket, Err(refusal)));
             return;
         }
-        self.pending_starts.push_back((before, ticket));
+        self.deletions
+            .push(before, ticket, context.now.monotonic_ms);
         if before > local.log.log_start() {
             local.move_start(before, outputs);
-        } else if !local.start_job_running {
-            self.answer_starts(local.log.log_start(), outputs);
-        }
-    }
-
-    /// A log start is durable.
-    pub(super) fn answer_starts(&mut self, start: Offset, outputs: &mut Vec<Output>) {
-        while let Some((_, ticket)) = self.pending_starts.pop_front_if(|(to, _)| *to <= start) {
-            outputs.push(Output::Complete(ticket, Ok(Outcome::StartMoved(start))));
         }
     }
 
@@ -238,10 +286,6 @@ impl Leader {
                 .into_iter()
                 .map(|append| Output::Complete(append.ticket, Err(refusal.clone()))),
         );
-        outputs.extend(
-            self.pending_starts
-                .drain(..)
-                .map(|(_, ticket)| Output::Complete(ticket, Err(Refusal::OutcomeUnknown))),
-        );
+        self.deletions.give_up(outputs);
     }
 }

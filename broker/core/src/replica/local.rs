@@ -7,6 +7,7 @@ use headwater_log::{Appended, Log, LogError, Now, SyncJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::ReplicaConfig;
+use super::committed::Committed;
 use super::durability::DurabilityClass;
 use super::effect::{Output, TurnContext};
 
@@ -17,9 +18,13 @@ pub(super) struct LocalLog {
     class: DurabilityClass,
     /// Everything below is committed, as far as this broker knows.
     pub(super) high_watermark: Offset,
+    pub(super) committed: Committed,
+    /// Since the log was opened, a leader or a complete follower has shown that it lacks no committed record.
+    pub(super) is_verified: bool,
+    /// The log start that is durable.
+    pub(super) stored_start: Offset,
     /// Jobs for the epochs file that have not been reported.
     epoch_jobs: usize,
-    pub(super) start_job_running: bool,
     /// Where the log is to begin once it is on the medium up to there.
     start_wanted: Offset,
     sync_running: bool,
@@ -40,11 +45,13 @@ impl LocalLog {
         LocalLog {
             class: DurabilityClass::new(config.durability),
             high_watermark: log.local_start(),
+            committed: Committed::of(&log),
+            is_verified: false,
+            stored_start: log.log_start(),
             start_wanted: log.log_start(),
             log,
             config,
             epoch_jobs: 0,
-            start_job_running: false,
             sync_running: false,
             unsynced_since_ms: None,
             in_tier: Offset::ZERO..Offset::ZERO,
@@ -56,6 +63,21 @@ impl LocalLog {
     /// End of what this broker has stored as the durability class demands.
     pub(super) fn stored_end(&self) -> Offset {
         self.class.stored_end(self.log.end(), self.log.synced_end())
+    }
+
+    /// Records that everything below is committed.
+    pub(super) fn commit(&mut self, high_watermark: Offset) {
+        self.high_watermark = self.high_watermark.max(high_watermark);
+        self.committed.raise(high_watermark);
+    }
+
+    pub(super) fn persist_committed(&mut self, context: &TurnContext, outputs: &mut Vec<Output>) {
+        let now_ms = context.now.monotonic_ms;
+        if !self.failed
+            && let Err(error) = self.committed.persist_if_due(&self.log, now_ms)
+        {
+            self.storage_failed(error, outputs);
+        }
     }
 
     pub(super) fn configure(&mut self, config: ReplicaConfig, outputs: &mut Vec<Output>) {
@@ -161,7 +183,7 @@ impl LocalLog {
         }
     }
 
-    /// Drops every record and goes on at `local_start`, behind the end. Blocking.
+    /// Drops every record and goes on at `local_start`, at or after the end. Blocking.
     pub(super) fn begin_anew(
         &mut self,
         log_start: Offset,
@@ -170,7 +192,8 @@ impl LocalLog {
     ) -> Result<(), LogError> {
         self.log.begin_anew(log_start, local_start, producers)?;
         // A leader lets go only of what is committed.
-        self.high_watermark = local_start;
+        self.commit(local_start);
+        self.stored_start = self.log.log_start();
         Ok(())
     }
 
@@ -190,10 +213,7 @@ impl LocalLog {
             return;
         }
         match self.log.advance_start(to) {
-            Ok(job) => {
-                self.start_job_running = true;
-                outputs.push(Output::MoveStart(job));
-            }
+            Ok(job) => outputs.push(Output::MoveStart(job)),
             Err(error) => self.storage_failed(error, outputs),
         }
     }
@@ -203,14 +223,12 @@ impl LocalLog {
         self.start_wanted = self.log.log_start();
     }
 
-    /// A log start is durable, and segments below it may go. Returns whether that can be told.
-    pub(super) fn start_moved(&mut self, start: Offset, outputs: &mut Vec<Output>) -> bool {
+    /// A log start is durable, and segments below it may go.
+    pub(super) fn start_moved(&mut self, start: Offset, outputs: &mut Vec<Output>) {
         if !self.failed {
-            // Jobs run in order, so the last one has run when the log's own start is reported.
-            self.start_job_running = start < self.log.log_start();
+            self.stored_start = self.stored_start.max(start);
             outputs.push(Output::NeedReclaim);
         }
-        !self.failed
     }
 
     /// Whoever had this disk before may have stopped between moving the start and unlinking.

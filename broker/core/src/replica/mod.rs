@@ -18,7 +18,9 @@
 //!
 //! What all replicas do with their log is in `local.rs`, the rest in `leader.rs` and `follower.rs`.
 
+mod committed;
 mod config;
+mod disposal;
 mod durability;
 mod effect;
 mod fetch;
@@ -31,6 +33,7 @@ mod tests;
 mod tier;
 
 pub use config::ReplicaConfig;
+pub use disposal::Disposal;
 pub use effect::{
     Acks, Append, DuplicateIf, Input, Order, OrderStream, Outcome, Output, ProposedInSync, Refusal,
     Ticket, TurnContext,
@@ -39,11 +42,15 @@ pub use fetch::{Diverged, Fetch, Records};
 use headwater_log::{Log, LogError, LogView, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 
+pub use self::follower::Agreement;
 use self::follower::Follower;
 use self::leader::Leader;
+pub use self::leader::Unverified;
 use self::local::LocalLog;
 pub use self::tier::TierView;
+use crate::ids::BrokerId;
 pub use crate::ids::Peer;
+use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
 
 /// What readers are shown.
@@ -55,6 +62,8 @@ struct Published {
     synced_end: Offset,
     end: Offset,
     leader_epoch: Option<LeaderEpoch>,
+    agreement: Agreement,
+    is_verified: bool,
 }
 
 /// One partition on this broker. See the module for what always holds.
@@ -114,6 +123,7 @@ impl Replica {
             }
             Role::Idle => {}
         }
+        self.local.persist_committed(context, &mut outputs);
         if fetch != self.fetch {
             self.fetch = fetch;
             outputs.extend(fetch.map(Output::Fetch));
@@ -130,7 +140,9 @@ impl Replica {
 
     fn apply(&mut self, context: &TurnContext, input: Input, outputs: &mut Vec<Output>) {
         let Replica { local, role, .. } = self;
-        let may_change = !context.cut_off && !local.is_behind_tier();
+        let is_resigning = matches!(role, Role::Leader(leader) if leader.is_resigning());
+        let may_write = !local.is_behind_tier() && !is_resigning;
+        let may_change = may_write && !context.cut_off;
         match (input, role) {
             (
                 Input::Lead {
@@ -138,13 +150,21 @@ impl Replica {
                     partition_epoch,
                     in_sync,
                     followers,
+                    successors,
                 },
                 _,
             ) => {
                 let epochs = (epoch, partition_epoch);
-                self.lead(context, epochs, &in_sync, &followers, outputs);
+                self.lead(context, epochs, (&in_sync, &followers), successors, outputs);
             }
-            (Input::Follow { epoch, loss_epoch }, _) => self.follow(epoch, loss_epoch, outputs),
+            (
+                Input::Follow {
+                    epoch,
+                    loss_epoch,
+                    is_leaving,
+                },
+                _,
+            ) => self.follow((epoch, loss_epoch), is_leaving, outputs),
             (Input::Configure(config), _) => local.configure(config, outputs),
             (Input::Synced(end), _) => local.synced(context, end, outputs),
             (Input::Tiered { start, end, eager }, _) => {
@@ -159,13 +179,7 @@ impl Replica {
                     }
                 }
             }
-            (Input::StartMoved(start), role) => {
-                if local.start_moved(start, outputs)
-                    && let Role::Leader(leader) = role
-                {
-                    leader.answer_starts(start, outputs);
-                }
-            }
+            (Input::StartMoved(start), _) => local.start_moved(start, outputs),
             (Input::Tick, role) => {
                 if !local.failed && !matches!(role, Role::Idle) {
                     local.tick(context, outputs);
@@ -176,11 +190,11 @@ impl Replica {
             }
             (Input::Abandon, _) => local.failed = true,
 
-            (Input::Append(append), Role::Leader(leader)) if !local.is_behind_tier() => {
+            (Input::Append(append), Role::Leader(leader)) if may_write => {
                 leader.append(local, context, append, outputs);
             }
             (Input::DeleteRecords { ticket, before }, Role::Leader(leader)) if may_change => {
-                leader.delete_records(local, ticket, before, outputs);
+                leader.delete_records(local, context, ticket, before, outputs);
             }
             (Input::Append(Append { ticket, .. }) | Input::DeleteRecords { ticket, .. }, _) => {
                 outputs.push(Output::Complete(ticket, Err(Refusal::NotLeader)));
@@ -194,7 +208,7 @@ impl Replica {
                 follower.replicate(local, context, records, outputs);
             }
             (Input::Diverged(diverged), Role::Follower(follower)) => {
-                follower.diverged(local, &diverged, outputs);
+                follower.diverged(local, diverged, outputs);
             }
             // Late, for a role that this replica had.
             (
@@ -212,19 +226,23 @@ impl Replica {
         &mut self,
         context: &TurnContext,
         epochs: (LeaderEpoch, u32),
-        in_sync: &[Peer],
-        followers: &[Peer],
+        (in_sync, followers): (&[Peer], &[Peer]),
+        successors: Option<Vec<BrokerId>>,
         outputs: &mut Vec<Output>,
     ) {
-        let local = &mut self.local;
-        match &mut self.role {
-            Role::Leader(leader) => leader.lead(local, context, epochs, in_sync, followers),
-            Role::Idle | Role::Follower(_) => {
-                let mut leader = Leader::new(epochs.0, local.log.end());
-                leader.lead(local, context, epochs, in_sync, followers);
-                self.check_is_later(epochs.0);
-                self.role = Role::Leader(leader);
-            }
+        if !matches!(self.role, Role::Leader(_)) {
+            self.check_is_later(epochs.0);
+            self.role = Role::Leader(Leader::new(epochs.0, LogEnd::of(&self.local.log)));
+        }
+        if let Role::Leader(leader) = &mut self.role {
+            leader.lead(
+                &mut self.local,
+                context,
+                epochs,
+                in_sync,
+                followers,
+                successors,
+            );
         }
         if self.local.is_behind_tier() {
             outputs.push(Output::NeedTruncate);
@@ -232,18 +250,25 @@ impl Replica {
         self.local.reclaim_leftovers(outputs);
     }
 
-    fn follow(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch, outputs: &mut Vec<Output>) {
+    fn follow(
+        &mut self,
+        (epoch, loss_epoch): (LeaderEpoch, LeaderEpoch),
+        is_leaving: bool,
+        outputs: &mut Vec<Output>,
+    ) {
         match &mut self.role {
-            Role::Follower(follower) if follower.epoch == epoch => return,
+            Role::Follower(follower) if follower.epoch == epoch => {
+                return follower.set_leaving(is_leaving);
+            }
             Role::Leader(leader) => leader.give_up(&Refusal::NotLeader, outputs),
             Role::Idle | Role::Follower(_) => {}
         }
         self.check_is_later(epoch);
-        if self.role.epoch().is_some_and(|known| known < loss_epoch) {
+        if self.local.committed.enter(epoch, loss_epoch) {
             self.local.high_watermark = self.local.log.local_start();
         }
         self.local.forget_wanted_start();
-        self.role = Role::Follower(Follower::new(epoch));
+        self.role = Role::Follower(Follower::new(epoch, is_leaving));
         self.local.reclaim_leftovers(outputs);
     }
 
@@ -282,12 +307,23 @@ impl Replica {
         }
     }
 
-    /// Whether this leader waits for followers, or for the metadata to say who is in sync: then
-    /// [`Input::Tick`] is due each second, and not only when retention is.
-    pub fn awaits_followers(&self) -> bool {
+    /// Whether [`Input::Tick`] is due each second, and not only when retention is: the high watermark has to be persisted,
+    /// or this leader waits for followers or for the metadata.
+    pub fn needs_tick(&self) -> bool {
+        let waits = matches!(&self.role, Role::Leader(it) if it.awaits_followers(&self.local));
+        waits || self.local.committed.is_dirty()
+    }
+
+    /// For a follower, how its log compares with the leader's.
+    pub fn agreement(&self) -> Agreement {
+        self.role.agreement()
+    }
+
+    /// Set while this replica leads with a log that no other complete replica has confirmed.
+    pub fn unverified(&self) -> Option<Unverified> {
         match &self.role {
-            Role::Leader(leader) => leader.awaits_followers(&self.local),
-            Role::Idle | Role::Follower(_) => false,
+            Role::Leader(leader) => leader.unverified(&self.local),
+            Role::Idle | Role::Follower(_) => None,
         }
     }
 
@@ -325,7 +361,8 @@ impl Replica {
     }
 
     /// Clean stop: everything is synced and closed. Unanswered requests must have been answered.
-    pub fn close(self) -> Result<(), LogError> {
+    pub fn close(mut self) -> Result<(), LogError> {
+        self.local.committed.persist(&self.local.log)?;
         self.local.log.close()
     }
 
@@ -358,6 +395,13 @@ impl Role {
         }
     }
 
+    fn agreement(&self) -> Agreement {
+        match self {
+            Role::Follower(follower) => follower.agreement,
+            Role::Idle | Role::Leader(_) => Agreement::Unknown,
+        }
+    }
+
     fn leader_epoch(&self, local: &LocalLog) -> Option<LeaderEpoch> {
         match self {
             Role::Leader(leader) if leader.serves(local) => Some(leader.epoch),
@@ -375,6 +419,8 @@ impl Published {
             synced_end: local.log.synced_end(),
             end: local.log.end(),
             leader_epoch: role.leader_epoch(local),
+            agreement: role.agreement(),
+            is_verified: local.is_verified,
         }
     }
 }

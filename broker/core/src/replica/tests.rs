@@ -1,5 +1,6 @@
 //! A replica on a simulated disk, turn by turn: what is answered when, and what is refused.
 
+mod committed;
 mod duplicate;
 mod follower;
 mod in_sync;
@@ -156,6 +157,7 @@ impl Bench {
 
 fn lead() -> Input {
     Input::Lead {
+        successors: None,
         epoch: LeaderEpoch(1),
         partition_epoch: 0,
         in_sync: Vec::new(),

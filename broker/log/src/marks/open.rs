@@ -277,6 +277,7 @@ fn move_home(
         let shard = store.shard_of(mark.key);
         if store.lock(shard).get(mark.key).is_none() {
             store.write(shard, &[(mark.key, mark.synced_end)])?;
+            store.write_committed(mark.key, mark.committed)?;
         }
     }
     (0..in_use.len()).try_for_each(|shard| store.sync(shard))

@@ -1,5 +1,6 @@
 //! One mark file while it is in use: which pair of slots is whose, and which slot of each pair may be overwritten.
 
+use super::CommitMark;
 use super::slot::{Mark, SLOT_BYTES};
 use crate::{DiskFile, PartitionKey};
 use headwater_record::Offset;
@@ -42,6 +43,7 @@ pub(super) struct Shard {
 struct Entry {
     pair: u64,
     synced_end: Offset,
+    committed: CommitMark,
     durable_side: Option<u8>,
     /// Number of the last write that no sync has covered yet.
     unsynced: Option<u64>,
@@ -73,6 +75,7 @@ impl Shard {
         let entry = Entry {
             pair,
             synced_end: mark.synced_end,
+            committed: mark.committed,
             durable_side: Some(side),
             unsynced: None,
         };
@@ -86,6 +89,11 @@ impl Shard {
 
     pub(super) fn get(&self, key: PartitionKey) -> Option<Offset> {
         self.entries.get(&key).map(|entry| entry.synced_end)
+    }
+
+    pub(super) fn committed(&self, key: PartitionKey) -> CommitMark {
+        let entry = self.entries.get(&key);
+        entry.map(|entry| entry.committed).unwrap_or_default()
     }
 
     pub(super) fn keys_of_topic(&self, topic: uuid::Uuid) -> Vec<PartitionKey> {
@@ -122,10 +130,12 @@ impl Shard {
         let entry = self.entries.entry(mark.key).or_insert(Entry {
             pair,
             synced_end: mark.synced_end,
+            committed: mark.committed,
             durable_side: None,
             unsynced: None,
         });
         entry.synced_end = mark.synced_end;
+        entry.committed = mark.committed;
         if entry.unsynced.replace(self.writes).is_none() {
             self.dirty.push(mark.key);
         }

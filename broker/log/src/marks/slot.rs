@@ -1,7 +1,8 @@
 //! One slot of a mark file: 64 bytes that decode to a mark, to nothing, or not at all (`docs/format/marks.md`).
 
+use super::CommitMark;
 use crate::PartitionKey;
-use headwater_record::Offset;
+use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
 /// Bytes of a slot. Divides every sector size, so that no slot straddles two sectors.
@@ -15,6 +16,7 @@ const VERSION: u16 = 1;
 pub(super) struct Mark {
     pub(super) key: PartitionKey,
     pub(super) synced_end: Offset,
+    pub(super) committed: CommitMark,
     /// Counts all marks written in a data directory, from 1: of two that name a partition the larger one holds.
     pub(super) generation: u64,
 }
@@ -41,6 +43,8 @@ impl Mark {
         body.extend_from_slice(&[0; 4]);
         body.extend_from_slice(&self.generation.to_le_bytes());
         body.extend_from_slice(&self.synced_end.get().to_le_bytes());
+        body.extend_from_slice(&self.committed.end.get().to_le_bytes());
+        body.extend_from_slice(&self.committed.epoch.0.to_le_bytes());
         body.resize(SLOT_BYTES - 4, 0);
         let mut slot = [0; SLOT_BYTES];
         let (crc, rest) = slot.split_at_mut(4);
@@ -73,13 +77,19 @@ impl Slot {
         let (index, rest) = rest.split_first_chunk::<4>()?;
         let (_, rest) = rest.split_first_chunk::<4>()?;
         let (generation, rest) = rest.split_first_chunk::<8>()?;
-        let (synced_end, _) = rest.split_first_chunk::<8>()?;
+        let (synced_end, rest) = rest.split_first_chunk::<8>()?;
+        let (high_watermark, rest) = rest.split_first_chunk::<8>()?;
+        let (leader_epoch, _) = rest.split_first_chunk::<4>()?;
         Some(Slot::Mark(Mark {
             key: PartitionKey {
                 topic: Uuid::from_bytes(*topic),
                 index: u32::from_le_bytes(*index),
             },
             synced_end: Offset::from_i64(i64::from_le_bytes(*synced_end))?,
+            committed: CommitMark {
+                end: Offset::from_i64(i64::from_le_bytes(*high_watermark))?,
+                epoch: LeaderEpoch(u32::from_le_bytes(*leader_epoch)),
+            },
             generation: u64::from_le_bytes(*generation),
         }))
     }
@@ -98,6 +108,10 @@ mod tests {
         Mark {
             key,
             synced_end: Offset::new(842),
+            committed: CommitMark {
+                end: Offset::new(840),
+                epoch: LeaderEpoch(3),
+            },
             generation: 9,
         }
     }
@@ -109,7 +123,7 @@ mod tests {
         assert_eq!(
             hex[8..],
             "0100000000000000000000000123456789abcdef0700000000000000\
-             09000000000000004a0300000000000000000000000000000000000000000000"[..]
+             09000000000000004a0300000000000048030000000000000300000000000000"[..]
         );
         assert_eq!(Slot::decode(&bytes), Slot::Mark(mark()));
     }

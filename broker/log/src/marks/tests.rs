@@ -178,6 +178,7 @@ fn a_mark_written_during_a_sync_does_not_count_as_synced() {
     let mark = |end, generation| Mark {
         key: key(0),
         synced_end: Offset::new(end),
+        committed: CommitMark::default(),
         generation,
     };
     {

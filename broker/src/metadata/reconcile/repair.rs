@@ -59,16 +59,22 @@ impl Reconciler {
         Some(send(&link.proposals.upgrade()?, command))
     }
 
-    /// Replaces a replica's log with an empty one.
-    fn discard(&mut self, key: PartitionKey) {
-        let Some(topic) = self.image.topic_by_id(TopicId(key.topic)) else {
-            return;
-        };
-        let topic = topic.name.to_string();
+    /// Replaces a replica's log with an empty one. Returns the topic's name if that succeeded.
+    pub(super) fn reopen_empty(&mut self, key: PartitionKey) -> Option<String> {
+        let topic = self.image.topic_by_id(TopicId(key.topic))?.name.to_string();
         self.close([key].into_iter());
         if let Err(error) = self.trash.delete_replica(key) {
-            return self.offline(&topic, key, &error);
+            self.offline(&topic, key, &error);
+            return None;
         }
+        self.open(&[key], false);
+        Some(topic)
+    }
+
+    fn discard(&mut self, key: PartitionKey) {
+        let Some(topic) = self.reopen_empty(key) else {
+            return;
+        };
         let subject = format!("{topic}/{}", key.index);
         self.findings.remove(FindingReason::DataLoss, &subject);
         let message = format!(
@@ -80,6 +86,5 @@ impl Reconciler {
             subject,
             message,
         ));
-        self.open(&[key], false);
     }
 }

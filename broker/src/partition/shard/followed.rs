@@ -19,7 +19,7 @@ impl Shard {
         }
     }
 
-    /// Has every replica look at the time when that is due, and in between those leaders that wait for followers.
+    /// Has every replica look at the time when that is due, and in between those that need it each second.
     pub(super) fn tick(&mut self) {
         let now = self.env.clock.now();
         // On a full disk what is safe in the tier goes at once.
@@ -39,7 +39,7 @@ impl Shard {
         }
         self.followers_ticked_ms = now.monotonic_ms;
         let slots = self.slots.iter();
-        let slots = slots.filter(|(_, slot)| all || slot.replica.awaits_followers());
+        let slots = slots.filter(|(_, slot)| all || slot.replica.needs_tick());
         let keys: Vec<PartitionKey> = slots.map(|(key, _)| *key).collect();
         for key in keys {
             self.push(key, Input::Tick);

@@ -60,8 +60,11 @@ impl Shard {
         let Some(slot) = self.slots.get_mut(&key) else {
             return;
         };
+        if slot.role == role {
+            return;
+        }
         let before = std::mem::replace(&mut slot.role, role.clone());
-        if let Some(leader) = before.leader().filter(|_| before != role) {
+        if let Some(leader) = before.leader() {
             self.env.fetches.forget(leader, key);
         }
         let reports = slot.reports.clone();

@@ -84,6 +84,7 @@ impl Bench {
             shown: handle.shown.clone(),
             config: config(),
             role: Role::Lead {
+                successors: None,
                 epoch: LeaderEpoch(1),
                 partition_epoch: 0,
                 in_sync: Vec::new(),

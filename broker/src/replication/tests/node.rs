@@ -213,6 +213,7 @@ impl Node {
         let registry = Arc::new(Registry::new(shards.collect(), marks));
         let reconciler = Reconciler {
             unopened: Default::default(),
+            removed: Default::default(),
             own: id,
             defaults: EffectiveConfig::default(),
             background_sync_ms: 10_000,

@@ -59,7 +59,7 @@ impl Image {
             let current = partition.epoch;
             return Err(InSyncRefused::StalePartitionEpoch { current });
         }
-        for member in &change.in_sync {
+        for member in change.in_sync.iter().chain(&change.resigns_for) {
             let broker = member.broker;
             if !partition.replicas.contains(&broker) {
                 return Err(InSyncRefused::NotReplica { broker });
@@ -92,12 +92,27 @@ impl Image {
         let rule = ElectionRule::of(topic, durability);
         let partition = topic.partitions.get_mut(index as usize);
         let partition = partition.expect("it was judged");
-        partition.set_in_sync(members, rule.min_in_sync);
-        partition.last_known.clear();
+        match change.resigns_for {
+            Some(follower) => partition.resign(leader, follower.broker),
+            None => {
+                partition.set_in_sync(members, rule.min_in_sync);
+                partition.last_known.clear();
+            }
+        }
         // A leader that is drained gives way to the first that can take over.
         partition.elect(live, rule);
         // Also where the set is the old one: the leader has asked, and gets an answer.
         partition.epoch += 1;
         topic.note_growth();
+    }
+}
+
+impl Partition {
+    /// Records no loss, so every replica keeps what it knows to be committed.
+    fn resign(&mut self, leader: BrokerId, follower: BrokerId) {
+        self.isr.retain(|member| *member != leader);
+        if self.isr.is_empty() && self.eligible.is_empty() {
+            self.isr.push(follower);
+        }
     }
 }

@@ -13,6 +13,7 @@ use super::placement::too_many_partitions;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, MOVES_PER_COMMAND_MAX, REPLICAS_CATCHING_UP_MAX};
 use crate::metadata::applied::Applied;
+use crate::metadata::command::SAFETY_LEVEL;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::parts::{Broker, Partition};
 use crate::metadata::refused::Refused;
@@ -113,6 +114,7 @@ impl Image {
         for id in moving.flat_map(Partition::catching_up) {
             *catching_up.entry(id).or_default() += 1;
         }
+        let raises_epoch = self.feature_level >= SAFETY_LEVEL;
         let (mut came, mut left) = (Vec::new(), Vec::new());
         for topic in self.all_topics_mut() {
             let goes_on = |partition: &Partition| partition.has_new() || partition.has_moved();
@@ -136,6 +138,8 @@ impl Image {
                 }
                 partition.change(|partition| {
                     partition.replicas.extend(&new);
+                    // The leader must forget how far an earlier replica on the same broker had got.
+                    partition.leader_epoch.0 += u32::from(raises_epoch && !new.is_empty());
                     left.extend(partition.end_move(&live, rule));
                 });
                 came.extend(new);
@@ -153,6 +157,7 @@ impl Image {
         let (live, id) = (self.live_brokers(), TopicId(key.topic));
         let topic = self.topic_by_id(id).ok_or(Refused::TopicNotFound { id })?;
         let given = format!("{}/{}", topic.name, key.index);
+        let may_confirm = self.feature_level >= SAFETY_LEVEL;
         let Some(partition) = self.partition_mut(key) else {
             return Err(invalid(
                 "partition",
@@ -160,6 +165,13 @@ impl Image {
                 "the topic has fewer partitions",
             ));
         };
+        if may_confirm && partition.leader == Some(broker) {
+            partition.change(|partition| {
+                partition.leader_epoch.0 += 1;
+                partition.loss_epoch = partition.leader_epoch;
+            });
+            return Ok(Applied::LeadsWithLoss);
+        }
         if let Some(leader) = partition.leader {
             let allowed = format!("broker {leader} already leads the partition");
             return Err(invalid("partition", &given, &allowed));

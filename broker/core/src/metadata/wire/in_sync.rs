@@ -34,6 +34,8 @@ struct InSyncChangeMessage {
     partition_epoch: u32,
     #[prost(message, repeated, tag = "5")]
     in_sync: Vec<PeerMessage>,
+    #[prost(message, optional, tag = "6")]
+    resigns_for: Option<PeerMessage>,
 }
 
 impl From<&Peer> for PeerMessage {
@@ -81,6 +83,7 @@ impl From<&InSyncChange> for InSyncChangeMessage {
             leader_epoch: change.leader_epoch.0,
             partition_epoch: change.partition_epoch,
             in_sync: change.in_sync.iter().map(Into::into).collect(),
+            resigns_for: change.resigns_for.as_ref().map(Into::into),
         }
     }
 }
@@ -93,6 +96,7 @@ impl InSyncChangeMessage {
             leader_epoch: LeaderEpoch(self.leader_epoch),
             partition_epoch: self.partition_epoch,
             in_sync: self.in_sync.into_iter().map(PeerMessage::read).collect(),
+            resigns_for: self.resigns_for.map(PeerMessage::read),
         })
     }
 }

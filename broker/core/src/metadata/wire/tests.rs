@@ -102,6 +102,7 @@ fn in_sync_change() -> impl Strategy<Value = InSyncChange> {
     let in_sync = proptest::collection::vec(member, 0..3);
     (0..5_u128, 0..3_u32, epochs, in_sync).prop_map(
         |(topic, index, (leader_epoch, partition_epoch), in_sync)| InSyncChange {
+            resigns_for: None,
             partition: topic_id(topic).partition(PartitionIdx(index)),
             leader_epoch: LeaderEpoch(leader_epoch),
             partition_epoch,
@@ -372,6 +373,7 @@ fn the_persisted_bytes_of_a_command_are_frozen() {
     let bytes = encode_command(&Command::ChangeInSync(ChangeInSync {
         broker: BrokerId(1),
         changes: vec![InSyncChange {
+            resigns_for: None,
             partition: id.partition(PartitionIdx(3)),
             leader_epoch: LeaderEpoch(6),
             partition_epoch: 7,

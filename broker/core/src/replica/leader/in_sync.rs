@@ -96,16 +96,25 @@ impl InSync {
         follower.joins && !follower.is_member
     }
 
+    /// Whether the broker is a live replica under this registration.
+    pub(super) fn has(&self, peer: Peer) -> bool {
+        self.followers.contains_key(&peer)
+    }
+
+    /// The followers that are in the ISR, or may be at any moment.
+    pub(super) fn counted(&self) -> impl Iterator<Item = Peer> {
+        self.counted_progress().map(|(peer, _)| *peer)
+    }
+
+    fn counted_progress(&self) -> impl Iterator<Item = (&Peer, &Follower)> {
+        let is_asked = |peer: &Peer| self.asked.iter().flatten().any(|asked| asked == peer);
+        let followers = self.followers.iter();
+        followers.filter(move |(peer, known)| known.is_member || known.joins || is_asked(peer))
+    }
+
     /// Everything below is stored on all who count; the leader itself has stored up to `own_end`.
     pub(super) fn least_stored_end(&self, own_end: Offset) -> Offset {
-        let is_asked = |peer: &Peer| {
-            self.asked
-                .as_ref()
-                .is_some_and(|asked| asked.contains(peer))
-        };
-        let counts =
-            |(peer, known): &(&Peer, &Follower)| known.is_member || known.joins || is_asked(peer);
-        let counted = self.followers.iter().filter(counts);
+        let counted = self.counted_progress();
         counted.fold(own_end, |least, (_, known)| least.min(known.stored_end))
     }
 

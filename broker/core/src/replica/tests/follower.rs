@@ -91,6 +91,7 @@ impl Bench {
     pub(super) fn lead_with(&mut self, epoch: u32, in_sync: &[Peer], followers: &[Peer]) {
         self.partition_epoch += 1;
         self.finish(Input::Lead {
+            successors: Some(in_sync.iter().map(|peer| peer.broker).collect()),
             epoch: LeaderEpoch(epoch),
             partition_epoch: self.partition_epoch,
             in_sync: in_sync.to_vec(),
@@ -101,6 +102,7 @@ impl Bench {
     pub(super) fn follow(&mut self, epoch: u32) -> Fetch {
         let epoch = LeaderEpoch(epoch);
         self.finish(Input::Follow {
+            is_leaving: false,
             epoch,
             loss_epoch: LeaderEpoch::default(),
         })
@@ -179,12 +181,17 @@ fn an_append_to_all_waits_for_the_slowest_in_sync_replica() {
 fn what_a_follower_reports_counts_under_its_registration_and_this_leadership_alone() {
     let mut leader = idle();
     leader.lead(3, &[FOLLOWER]);
+    let (by, fetch) = (FOLLOWER, idle().follow(3));
+    leader.finish(Input::Fetched { by, fetch });
     leader.write(5);
     let present = Fetch {
         leader_epoch: LeaderEpoch(3),
         from: Offset::new(5),
         last_epoch: Some(LeaderEpoch(3)),
         stored_end: Offset::new(5),
+        log_start: None,
+        refused_truncation: None,
+        is_leaving: false,
     };
     let earlier = Peer {
         epoch: BrokerEpoch(6),
@@ -346,6 +353,7 @@ fn a_deposed_leader_answers_all_who_wait() {
     let epoch = LeaderEpoch(3);
     let answers = bench
         .finish(Input::Follow {
+            is_leaving: false,
             epoch,
             loss_epoch: LeaderEpoch::default(),
         })

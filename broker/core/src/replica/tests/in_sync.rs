@@ -15,6 +15,7 @@ fn a_follower_that_has_all_is_asked_for_once_and_again_on_each_tick() {
     let fetch = follower.follow(1);
     catch_up(&mut leader, &mut follower, fetch);
     let asked = ProposedInSync {
+        resigns_for: None,
         leader_epoch: LeaderEpoch(1),
         partition_epoch: 1,
         in_sync: vec![FOLLOWER],

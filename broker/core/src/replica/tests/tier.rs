@@ -242,6 +242,7 @@ fn a_replica_that_does_not_lead_moves_no_log_start() {
     let mut bench = filled(tiered(), 2);
     let epoch = LeaderEpoch(2);
     bench.turn([Input::Follow {
+        is_leaving: false,
         epoch,
         loss_epoch: LeaderEpoch::default(),
     }]);
@@ -283,6 +284,7 @@ fn a_replica_that_has_not_heard_of_a_head_yet_leaves_what_is_in_the_tier_alone()
     };
     bench.replica = Replica::new(replica.local.log, off);
     bench.turn([Input::Lead {
+        successors: None,
         epoch: LeaderEpoch(2),
         partition_epoch: 0,
         in_sync: Vec::new(),

@@ -16,6 +16,7 @@ impl Bench {
     /// Leads with another replica: nothing is committed that it does not report.
     fn lead(&self, epoch: u32) {
         let lead = Role::Lead {
+            successors: None,
             epoch: LeaderEpoch(epoch),
             partition_epoch: epoch,
             in_sync: vec![OTHER],
@@ -26,6 +27,7 @@ impl Bench {
 
     fn follow(&self, epoch: u32) {
         let follow = Role::Follow {
+            is_leaving: false,
             loss_epoch: LeaderEpoch::default(),
             epoch: LeaderEpoch(epoch),
             leader: Some(OTHER.broker),
@@ -41,6 +43,9 @@ impl Bench {
         let diverged = Diverged {
             producers: Default::default(),
             fetch: Fetch {
+                log_start: None,
+                refused_truncation: None,
+                is_leaving: false,
                 leader_epoch: LeaderEpoch(epoch),
                 from,
                 last_epoch,
@@ -131,6 +136,9 @@ fn what_a_follower_says_before_its_leader_has_heard_of_it_counts() {
         from: Offset::new(1),
         last_epoch: Some(LeaderEpoch(2)),
         stored_end: Offset::new(1),
+        log_start: None,
+        refused_truncation: None,
+        is_leaving: false,
     };
     let by = OTHER;
     bench.shard.send(Message::Fetched { key, by, fetch });

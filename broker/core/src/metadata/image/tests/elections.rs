@@ -69,6 +69,7 @@ pub(super) fn in_sync(image: &Image, leader: u32, members: &[Peer]) -> InSyncCha
     let partition = image.partition(KEY).unwrap();
     assert_eq!(partition.leader, Some(BrokerId(leader)));
     InSyncChange {
+        resigns_for: None,
         partition: KEY,
         leader_epoch: partition.leader_epoch,
         partition_epoch: partition.epoch,

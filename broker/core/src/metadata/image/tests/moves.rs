@@ -79,7 +79,7 @@ fn a_replica_leaves_once_the_new_one_is_in_sync() {
     assert_eq!(replicas(&image), ([1, 4, 3].into(), vec![]));
     assert_eq!(
         state(&image),
-        "led by 1 under 0, in sync [1, 3, 4], eligible []"
+        "led by 1 under 1, in sync [1, 3, 4], eligible []"
     );
     assert_eq!(held(&image), [1, 0, 1, 1]);
 }
@@ -92,7 +92,7 @@ fn a_leader_that_leaves_gives_way_to_the_first_replica() {
     assert_eq!(replicas(&image), ([4, 3, 2].into(), vec![]));
     assert_eq!(
         state(&image),
-        "led by 4 under 1, in sync [2, 3, 4], eligible []"
+        "led by 4 under 2, in sync [2, 3, 4], eligible []"
     );
 }
 
@@ -196,7 +196,7 @@ fn the_replacement_of_a_lost_disk_begins_empty_where_loss_is_accepted() {
     let lead = Command::LeadWithLoss { partition, broker };
     image.apply(&lead).unwrap();
     assert_eq!(replicas(&image), ([2].into(), vec![]));
-    assert_eq!(state(&image), "led by 2 under 2, in sync [2], eligible []");
+    assert_eq!(state(&image), "led by 2 under 3, in sync [2], eligible []");
 }
 
 #[test]

@@ -31,6 +31,7 @@ fn replicas(image: &Image) -> Vec<Vec<u32>> {
 fn take_in(image: &mut Image, index: u32, members: &[u32]) {
     let partition = &partitions(image)[index as usize];
     let change = InSyncChange {
+        resigns_for: None,
         partition: topic_id(1).partition(crate::ids::PartitionIdx(index)),
         leader_epoch: partition.leader_epoch,
         partition_epoch: partition.epoch,

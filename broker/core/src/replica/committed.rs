@@ -1,0 +1,78 @@
+//! The offset below which a replica never gives up records.
+
+use headwater_log::{CommitMark, Log, LogError};
+use headwater_record::{LeaderEpoch, Offset};
+
+use crate::limits::COMMIT_MARK_INTERVAL_MS;
+
+/// The highest high watermark that this replica has known, across restarts.
+///
+/// It only guards truncation and deletion. A restarted leader does not serve by it, because its disk may be an old copy.
+pub(super) struct Committed {
+    mark: CommitMark,
+    persisted: CommitMark,
+    persisted_ms: Option<u64>,
+}
+
+impl Committed {
+    pub(super) fn of(log: &Log) -> Committed {
+        let persisted = log.commit_mark();
+        let mark = CommitMark {
+            end: persisted.end.max(log.local_start()),
+            epoch: match persisted == CommitMark::default() {
+                true => log.last_epoch().unwrap_or_default(),
+                false => persisted.epoch,
+            },
+        };
+        Committed {
+            mark,
+            persisted: mark,
+            persisted_ms: None,
+        }
+    }
+
+    pub(super) fn end(&self) -> Offset {
+        self.mark.end
+    }
+
+    /// Starts a leader epoch. Returns whether the quorum has recorded a loss since the last one, which invalidates the mark.
+    pub(super) fn enter(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
+        let is_lost = self.mark.epoch < loss_epoch;
+        if is_lost {
+            self.mark.end = Offset::ZERO;
+        }
+        self.mark.epoch = epoch;
+        is_lost
+    }
+
+    pub(super) fn raise(&mut self, high_watermark: Offset) {
+        self.mark.end = self.mark.end.max(high_watermark);
+    }
+
+    /// Another epoch alone needs no write: an older one protects less, never more.
+    pub(super) fn is_dirty(&self) -> bool {
+        self.mark.end != self.persisted.end
+    }
+
+    pub(super) fn persist_if_due(&mut self, log: &Log, now_ms: u64) -> Result<(), LogError> {
+        let is_due = |last_ms: u64| now_ms.saturating_sub(last_ms) >= COMMIT_MARK_INTERVAL_MS;
+        if !self.is_dirty() || !self.persisted_ms.is_none_or(is_due) {
+            return Ok(());
+        }
+        self.persisted_ms = Some(now_ms);
+        self.persist(log)
+    }
+
+    /// On a full disk the mark stays dirty.
+    pub(super) fn persist(&mut self, log: &Log) -> Result<(), LogError> {
+        if !self.is_dirty() {
+            return Ok(());
+        }
+        match log.write_commit_mark(self.mark) {
+            Ok(()) => self.persisted = self.mark,
+            Err(error) if error.is_full() => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+}

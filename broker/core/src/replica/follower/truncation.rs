@@ -1,0 +1,68 @@
+//! A follower's response to a leader that has other records.
+
+use headwater_log::LogError;
+use headwater_record::Offset;
+
+use crate::replica::fetch::Diverged;
+use crate::replica::local::LocalLog;
+
+/// The outcome of comparing a follower's log with its leader's.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Agreement {
+    /// The leader has not answered yet, or the follower is truncating.
+    #[default]
+    Unknown,
+    /// The leader holds every record that this replica knows to be committed, or they are in the tier or deleted.
+    Confirmed,
+    /// The leader lacks committed records, and the quorum has recorded no loss. The follower keeps its log.
+    LeaderLacks {
+        /// The first offset at which the logs differ.
+        from: Offset,
+        /// This replica's high watermark.
+        committed: Offset,
+    },
+    /// After a recorded loss the logs differ below the local start. Only an empty log can follow this leader.
+    DiffersBelowStart,
+}
+
+/// The end of the records that a follower may keep, or the reason why it cannot truncate there.
+pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, Agreement> {
+    let (from, committed) = (first_difference(local, diverged), local.committed.end());
+    if from < committed {
+        Err(Agreement::LeaderLacks { from, committed })
+    } else if from < local.log.local_start() {
+        Err(Agreement::DiffersBelowStart)
+    } else {
+        Ok(from)
+    }
+}
+
+/// Truncates to `end`. If the leader knows none of the follower's epochs, the records below go too: they may differ, and the
+/// leader has its own in the tier or has deleted them. Blocking.
+pub(super) fn apply(
+    local: &mut LocalLog,
+    diverged: &Diverged,
+    end: Offset,
+) -> Result<(), LogError> {
+    local.log.truncate(end)?;
+    let has_more = local.log.end() < end || local.log.last_epoch().is_some();
+    if diverged.epoch.is_none() && has_more {
+        local.begin_anew(diverged.log_start, end, &diverged.producers)?;
+    }
+    Ok(())
+}
+
+/// An upper bound: the next fetch may find an earlier one.
+fn first_difference(local: &LocalLog, diverged: &Diverged) -> Offset {
+    let Some(epoch) = diverged.epoch else {
+        return diverged.end;
+    };
+    let log = &local.log;
+    match log.epoch_end(epoch) {
+        Some((own, end)) if own == epoch => end.min(diverged.end),
+        // An earlier epoch, about which the leader is asked next.
+        Some((_, end)) => end,
+        // All that is here is of later epochs.
+        None => log.epochs_start().unwrap_or(log.local_start()),
+    }
+}

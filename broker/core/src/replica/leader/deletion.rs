@@ -1,0 +1,75 @@
+//! Delete-records requests. They succeed once the whole ISR has stored the new log start, so that no failover undoes them.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use headwater_record::Offset;
+
+use crate::ids::Peer;
+use crate::limits::REPLICA_LAG_MS_MAX;
+use crate::replica::effect::{Outcome, Output, Refusal, Ticket};
+
+struct Pending {
+    before: Offset,
+    ticket: Ticket,
+    since_ms: u64,
+}
+
+/// Pending requests, and the log starts that followers have reported.
+#[derive(Default)]
+pub(super) struct Deletions {
+    pending: VecDeque<Pending>,
+    starts: BTreeMap<Peer, Offset>,
+}
+
+impl Deletions {
+    pub(super) fn push(&mut self, before: Offset, ticket: Ticket, since_ms: u64) {
+        self.pending.push_back(Pending {
+            before,
+            ticket,
+            since_ms,
+        });
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.pending.is_empty()
+    }
+
+    pub(super) fn report(&mut self, by: Peer, log_start: Offset) {
+        self.starts.insert(by, log_start);
+    }
+
+    /// Called for each new role, after which followers' reports are repeated.
+    pub(super) fn forget_reports(&mut self) {
+        self.starts.clear();
+    }
+
+    /// Completes the requests that the leader and all these followers have stored, and fails those that took too long.
+    pub(super) fn complete(
+        &mut self,
+        own_start: Offset,
+        followers: impl Iterator<Item = Peer>,
+        now_ms: u64,
+        outputs: &mut Vec<Output>,
+    ) {
+        if self.pending.is_empty() {
+            return;
+        }
+        let starts = followers.map(|peer| self.starts.get(&peer).copied().unwrap_or_default());
+        let low_watermark = starts.fold(own_start, Offset::min);
+        self.pending.retain(|pending| {
+            let is_overdue = now_ms.saturating_sub(pending.since_ms) > REPLICA_LAG_MS_MAX;
+            let result = match pending.before <= low_watermark {
+                true => Ok(Outcome::StartMoved(own_start)),
+                false if is_overdue => Err(Refusal::OutcomeUnknown),
+                false => return true,
+            };
+            outputs.push(Output::Complete(pending.ticket, result));
+            false
+        });
+    }
+
+    pub(super) fn give_up(&mut self, outputs: &mut Vec<Output>) {
+        let unknown = |it: Pending| Output::Complete(it.ticket, Err(Refusal::OutcomeUnknown));
+        outputs.extend(self.pending.drain(..).map(unknown));
+    }
+}

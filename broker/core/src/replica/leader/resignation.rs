@@ -1,0 +1,42 @@
+//! A leader that lacks records resigns, and does not have its followers truncate them.
+
+use headwater_record::Offset;
+
+use crate::ids::{BrokerId, Peer};
+use crate::metadata::LogEnd;
+use crate::replica::fetch::Fetch;
+
+/// A leader that was elected straight from its disk, which may be an old copy.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Unverified {
+    /// The log when the leadership began.
+    pub(super) end: LogEnd,
+    /// The other in-sync and eligible replicas.
+    pub(super) successors: Vec<BrokerId>,
+}
+
+impl Unverified {
+    /// Whether this follower may hold acknowledged records that the leader lacks. It is then not told to truncate: it could
+    /// lead without any loss, and will.
+    pub fn is_behind(&self, follower: BrokerId, fetch: &Fetch) -> bool {
+        let end = LogEnd {
+            leader_epoch: fetch.last_epoch,
+            offset: fetch.from,
+        };
+        self.successors.contains(&follower) && end > self.end
+    }
+}
+
+/// Whether a leader has to resign for a follower whose log differs from its own.
+///
+/// A leader that has committed other records at those offsets stays. No automatic choice would keep both histories.
+pub(super) fn is_due(
+    unverified: Option<&Unverified>,
+    committed: Offset,
+    (by, fetch): (Peer, &Fetch),
+) -> bool {
+    let is_proven = fetch
+        .refused_truncation
+        .is_some_and(|from| committed <= from);
+    is_proven || unverified.is_some_and(|leader| leader.is_behind(by.broker, fetch))
+}

@@ -1,0 +1,103 @@
+//! Keeps removed replicas until their leader has confirmed the records, and reports logs that a leader contradicts.
+
+use headwater_core::ids::TopicId;
+use headwater_core::replica::{Agreement, Disposal};
+use headwater_log::{Log, LogError, PartitionKey};
+
+use super::Reconciler;
+use crate::findings::{Finding, FindingReason};
+
+impl Reconciler {
+    /// Opens the logs on this disk whose partitions moved away while the broker was down.
+    pub(crate) fn open_removed(&mut self, clean: bool) -> Result<(), LogError> {
+        let mut removed = self.trash.stored_replicas()?;
+        removed.retain(|key| {
+            let partition = self.image.partition(*key);
+            partition.is_some_and(|it| !it.replicas.contains(&self.own))
+        });
+        self.open(&removed, clean);
+        self.removed.extend(removed);
+        Ok(())
+    }
+
+    /// Has the removed replicas follow their present leaders. One that is a replica again keeps its log.
+    pub(super) fn update_removed(&mut self, taken_away: &[PartitionKey]) {
+        self.removed.extend(taken_away);
+        for key in self.removed.clone() {
+            let Some(partition) = self.image.partition(key) else {
+                self.delete_removed(key);
+                continue;
+            };
+            if partition.replicas.contains(&self.own) {
+                self.removed.remove(&key);
+                self.send_tiered(key);
+            }
+            self.send_role(key);
+        }
+    }
+
+    /// Deletes or resets the logs for which that is safe, and reports conflicts. Returns whether there are files to unlink.
+    pub(super) fn dispose(&mut self) -> bool {
+        let (mut conflicts, mut has_trash) = (Vec::new(), false);
+        for handle in self.registry.handles() {
+            let (key, published) = (handle.key, handle.published());
+            let Some((published, partition)) = published.zip(self.image.partition(key)) else {
+                continue;
+            };
+            conflicts.extend(self.conflict(key, published.agreement));
+            if published.role_epoch != partition.leader_epoch {
+                continue;
+            }
+            match Disposal::of(partition, self.own, published.agreement) {
+                Disposal::Keep => continue,
+                Disposal::Delete => self.delete_removed(key),
+                Disposal::Reset => {
+                    tracing::warn!(
+                        ?key,
+                        "discarding a log that an unclean election has replaced"
+                    );
+                    self.reopen_empty(key);
+                }
+            }
+            has_trash = true;
+        }
+        let reasons = [
+            FindingReason::TruncationRefused,
+            FindingReason::RemovedReplicaKept,
+        ];
+        self.findings
+            .resolve(|it| reasons.contains(&it.reason) && !conflicts.contains(it));
+        conflicts.into_iter().for_each(|it| self.findings.add(it));
+        has_trash
+    }
+
+    fn conflict(&self, key: PartitionKey, agreement: Agreement) -> Option<Finding> {
+        let Agreement::LeaderLacks { from, committed } = agreement else {
+            return None;
+        };
+        let topic = self.image.topic_by_id(TopicId(key.topic))?;
+        let reason = match self.removed.contains(&key) {
+            true => FindingReason::RemovedReplicaKept,
+            false => FindingReason::TruncationRefused,
+        };
+        let message = format!(
+            "broker {} holds the committed records {from} to {} in {}, and the leader does not",
+            self.own,
+            committed.get() - 1,
+            Log::dir(key).display()
+        );
+        Some(Finding::new(
+            reason,
+            format!("{}/{}", topic.name, key.index),
+            message,
+        ))
+    }
+
+    fn delete_removed(&mut self, key: PartitionKey) {
+        self.removed.remove(&key);
+        self.close([key].into_iter());
+        if let Err(error) = self.trash.delete_replica(key) {
+            tracing::error!(?key, %error, "cannot delete the files of a removed replica");
+        }
+    }
+}

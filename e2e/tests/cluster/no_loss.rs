@@ -1,0 +1,252 @@
+//! Planned operations and restored disks lose no acknowledged record, and bring back no deleted one.
+
+use std::path::Path;
+use std::process::Command;
+
+use headwater_e2e::{Broker, everything, headwater};
+use serde_json::Value;
+
+use crate::fixture::{health, json, run, start, wait_for, wait_until_live};
+
+/// Produces numbered lines of 1,000 bytes that begin with `prefix`.
+fn produce(broker: &Broker, prefix: &str, count: usize, flags: &str) {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let lines = (0..count).map(|number| format!("{prefix}{number:0997}\n"));
+    std::fs::write(&file, lines.collect::<String>()).unwrap();
+    let path = file.path().display();
+    run(
+        broker,
+        format!("produce t --format text --file {path} {flags}").trim(),
+    );
+}
+
+/// Waits until the topic can be read, and returns the three-letter prefix of each record.
+fn consume(broker: &Broker) -> Vec<String> {
+    let consume = || headwater(&broker.endpoint(), &["consume", "t"]);
+    let output = wait_for(consume, |output| output.status.success());
+    let text = String::from_utf8(output.stdout).unwrap();
+    text.lines().map(|line| line[..3].to_owned()).collect()
+}
+
+fn partition(broker: &Broker) -> Value {
+    json(broker, "topic describe t")["partitions"][0].clone()
+}
+
+fn wait_for_isr(broker: &Broker, isr: &[u32]) {
+    let isr = Value::from(isr);
+    wait_for(
+        || partition(broker),
+        |it| it["in_sync_replicas"] == isr && it["leader"].as_i64() > Some(0),
+    );
+}
+
+fn directory(broker: &Broker) -> std::path::PathBuf {
+    let topic = json(broker, "topic describe t");
+    let id = topic["topic"]["topic_id"].as_str().unwrap();
+    broker.data_dir().join("topics").join(id).join("0")
+}
+
+fn copy(from: &Path, to: &Path) {
+    let status = Command::new("cp")
+        .arg("-a")
+        .arg(from.join("."))
+        .arg(to)
+        .status();
+    assert!(status.unwrap().success());
+}
+
+#[test]
+fn a_replica_that_moves_away_and_back_copies_the_log_again() {
+    if !everything("") {
+        return;
+    }
+    let (brokers, _secret) = start(3, &[]);
+    let first = &brokers[0];
+    run(
+        first,
+        "topic create t --partitions 1 --replication-factor 2",
+    );
+    run(first, "cluster move t 0 --to 1,2 --yes --wait");
+    produce(first, "one", 20_000, "");
+    let (on_first, on_second) = (directory(first), directory(&brokers[1]));
+    run(first, "topic edit t --replication-factor 1");
+    wait_for(|| on_second.exists(), |exists| !exists);
+    run(first, "cluster move t 0 --to 2 --yes --wait");
+    wait_for(|| on_first.exists(), |exists| !exists);
+    assert_eq!(consume(first).len(), 20_000);
+}
+
+#[test]
+fn one_restored_disk_erases_nothing_on_the_others() {
+    if !everything("") {
+        return;
+    }
+    let (mut brokers, _secret) = start(3, &[]);
+    run(&brokers[0], "topic create t --partitions 1");
+    run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
+    produce(&brokers[0], "one", 300, "");
+    let snapshot = tempfile::tempdir().unwrap();
+    let signal = |name: &str| {
+        let pid = brokers[2].pid().to_string();
+        assert!(
+            Command::new("kill")
+                .args([name, &pid])
+                .status()
+                .unwrap()
+                .success()
+        );
+    };
+    signal("-STOP");
+    copy(brokers[2].data_dir(), snapshot.path());
+    signal("-CONT");
+    produce(&brokers[0], "two", 300, "");
+    for broker in &mut brokers {
+        broker.kill();
+    }
+    std::fs::remove_dir_all(brokers[2].data_dir()).unwrap();
+    copy(snapshot.path(), brokers[2].data_dir());
+    std::thread::scope(|scope| {
+        for broker in &mut brokers {
+            scope.spawn(|| broker.restart());
+        }
+    });
+    wait_for_isr(&brokers[0], &[1, 2, 3]);
+    run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
+    assert_eq!(consume(&brokers[0]).len(), 600);
+}
+
+#[test]
+fn deleted_records_stay_deleted_after_a_failover() {
+    if !everything("") {
+        return;
+    }
+    let (mut brokers, _secret) = start(3, &[]);
+    run(&brokers[0], "topic create t --partitions 1");
+    run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
+    produce(&brokers[0], "one", 100, "");
+    run(&brokers[0], "topic delete-records t --before end --yes");
+    brokers[2].kill();
+    wait_for_isr(&brokers[0], &[1, 2]);
+    assert_eq!(consume(&brokers[0]).len(), 0);
+}
+
+#[test]
+fn a_former_leader_rejoins_after_an_unclean_election_below_its_log_start() {
+    if !everything("") {
+        return;
+    }
+    // Brokers 1 to 3 keep the quorum's majority.
+    let (mut brokers, _secret) = start(5, &[]);
+    run(
+        &brokers[0],
+        "topic create t --partitions 1 --replication-factor 2",
+    );
+    run(&brokers[0], "cluster move t 0 --to 4,5 --yes --wait");
+    produce(&brokers[0], "one", 10, "");
+    brokers[4].stop();
+    produce(&brokers[0], "two", 300, "");
+    run(&brokers[0], "topic delete-records t --before 200 --yes");
+    brokers[3].stop();
+    brokers[4].restart();
+    wait_until_live(&brokers[0], 4);
+    run(
+        &brokers[0],
+        "cluster elect-leader t 0 --broker 5 --accept-loss --yes",
+    );
+    brokers[3].restart();
+    wait_for_isr(&brokers[0], &[4, 5]);
+    run(&brokers[0], "cluster move t 0 --to 4,5 --yes --wait");
+    assert_eq!(consume(&brokers[0]), ["one"; 10]);
+}
+
+#[test]
+fn a_returning_replica_drops_records_that_differ_from_the_tier() {
+    if !everything("") {
+        return;
+    }
+    let tier = tempfile::tempdir_in("/dev/shm").unwrap();
+    let url = format!("tier.url=fs://{}", tier.path().display());
+    let settings = [
+        &url,
+        "tier.commit_interval=250ms",
+        "storage.retention_check_interval=250ms",
+    ];
+    let (mut brokers, _secret) = start(5, &settings);
+    let flags = "--replication-factor 2 --min-in-sync-replicas 2 --segment-bytes 64KiB";
+    run(
+        &brokers[0],
+        &format!("topic create t --partitions 1 {flags}"),
+    );
+    run(&brokers[0], "cluster move t 0 --to 4,5 --yes --wait");
+    brokers[4].stop();
+    produce(&brokers[0], "old", 400, "--acks leader --batch-size 1KiB");
+    brokers[3].stop();
+    brokers[4].restart();
+    run(
+        &brokers[0],
+        "topic edit t --min-in-sync-replicas 1 --local-retention 0s",
+    );
+    produce(&brokers[0], "new", 300, "--batch-size 1KiB");
+    let first_segment = directory(&brokers[4]).join(format!("{:020}.log", 0));
+    wait_for(|| first_segment.exists(), |exists| !exists);
+    run(&brokers[0], "topic edit t --local-retention 1d");
+    run(&brokers[0], "cluster move t 0 --to 1,4 --yes");
+    wait_for_isr(&brokers[0], &[1, 5]);
+    run(&brokers[0], "broker drain 5 --yes --wait");
+    brokers[3].restart();
+    wait_for_isr(&brokers[0], &[1, 4]);
+    run(&brokers[0], "cluster move t 0 --to 4,1 --yes --wait");
+    assert_eq!(consume(&brokers[0]), ["new"; 300]);
+}
+
+#[test]
+fn records_that_the_leader_has_replaced_are_kept_until_the_loss_is_accepted() {
+    if !everything("") {
+        return;
+    }
+    let (mut brokers, _secret) = start(5, &[]);
+    run(
+        &brokers[0],
+        "topic create t --partitions 1 --replication-factor 2",
+    );
+    run(&brokers[0], "cluster move t 0 --to 4,5 --yes --wait");
+    produce(&brokers[0], "one", 10, "");
+    let snapshot = tempfile::tempdir().unwrap();
+    let files = |broker: &Broker| ["topics", "marks"].map(|name| broker.data_dir().join(name));
+    let saved = ["topics", "marks"].map(|name| snapshot.path().join(name));
+    brokers[3].stop();
+    files(&brokers[3])
+        .iter()
+        .zip(&saved)
+        .for_each(|(from, to)| copy(from, to));
+    brokers[3].restart();
+    wait_for_isr(&brokers[0], &[4, 5]);
+    run(&brokers[0], "cluster move t 0 --to 5,4 --yes --wait");
+    produce(&brokers[0], "two", 10, "");
+    brokers[4].stop();
+    // The only in-sync replica silently loses records, and gives their offsets to others.
+    brokers[3].stop();
+    for (from, to) in saved.iter().zip(files(&brokers[3])) {
+        std::fs::remove_dir_all(&to).unwrap();
+        copy(from, &to);
+    }
+    brokers[3].restart();
+    produce(&brokers[0], "new", 5, "");
+    brokers[4].restart();
+    wait_for(
+        || health(&brokers[0]),
+        |it| it.contains("TRUNCATION_REFUSED") && it.contains("records 10 to 19"),
+    );
+    assert_eq!(partition(&brokers[0])["in_sync_replicas"], Value::from([4]));
+
+    run(
+        &brokers[0],
+        "cluster elect-leader t 0 --broker 4 --accept-loss --yes",
+    );
+    wait_for_isr(&brokers[0], &[4, 5]);
+    wait_for(
+        || health(&brokers[0]),
+        |it| !it.contains("TRUNCATION_REFUSED"),
+    );
+    assert_eq!(consume(&brokers[0]).len(), 15);
+}
