@@ -1,0 +1,98 @@
+//! Leadership leaves a broker that cannot take writes, and returns to the preferred replica.
+
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use headwater_client::types::{Partition, TopicConfig};
+use headwater_client::{Client, Record};
+use headwater_e2e::{
+    BrokerOptions, History, SmallDisk, everything, headwater, is_root, read_all, start_cluster,
+};
+
+use crate::stage::Cluster;
+
+const TOPIC: &str = Cluster::TOPIC;
+
+async fn wait_for_all(client: &Client, what: &str, holds: impl Fn(&Partition) -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    loop {
+        let partitions = client.admin().list_partitions(TOPIC).await;
+        if partitions.as_ref().is_ok_and(|all| all.iter().all(&holds)) {
+            return;
+        }
+        assert!(Instant::now() < deadline, "not {what}: {partitions:#?}");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
+fn is_in_sync(partition: &Partition) -> bool {
+    partition.in_sync_replicas.len() == 3
+}
+
+async fn append_to_each(client: &Client, history: &mut History, round: &str) {
+    for partition in 0..Cluster::PARTITIONS {
+        let value = Bytes::from(format!("{round}-{partition}"));
+        let record = Record {
+            value: Some(value.clone()),
+            ..Record::default()
+        };
+        let ack = client.append(TOPIC, partition, None, vec![record]).await;
+        history.acked(partition, ack.unwrap().base_offset.unwrap(), value);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_broker_with_a_full_disk_hands_over_and_rejoins() {
+    if !everything(" and root") || !is_root() {
+        return;
+    }
+    let disk = SmallDisk::mount();
+    let small = BrokerOptions {
+        data_dir: Some(disk.path().join("data")),
+        settings: SmallDisk::settings(),
+        ..BrokerOptions::default()
+    };
+    let (brokers, _secret) =
+        start_cluster([BrokerOptions::default(), BrokerOptions::default(), small]);
+    let client = brokers[0].client().await;
+    let (admin, config) = (client.admin(), TopicConfig::default());
+    let created = admin.create_topic(TOPIC, Cluster::PARTITIONS, config, false);
+    created.await.unwrap();
+    wait_for_all(&client, "in sync", is_in_sync).await;
+    let mut history = History::default();
+    append_to_each(&client, &mut history, "before").await;
+
+    // With the broker's reserve, this leaves less than the low water mark.
+    let filler = disk.path().join("filler");
+    std::fs::write(&filler, vec![1; 54 << 20]).unwrap();
+    let is_handed_over = |it: &Partition| it.leader != 3 && it.in_sync_replicas == [1, 2];
+    wait_for_all(&client, "handed over", is_handed_over).await;
+    append_to_each(&client, &mut history, "during").await;
+    let health = headwater(&brokers[0].endpoint(), &["cluster", "health"]);
+    let health = String::from_utf8_lossy(&health.stdout);
+    assert!(health.contains("BROKER_IMPAIRED"), "{health}");
+
+    std::fs::remove_file(filler).unwrap();
+    wait_for_all(&client, "in sync again", is_in_sync).await;
+    assert_eq!(history.faults(&read_all(&client, TOPIC).await), [""; 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restarted_broker_leads_its_preferred_partitions_again() {
+    if !everything("") {
+        return;
+    }
+    let mut cluster = Cluster::start(3).await;
+    let client = cluster.client().await;
+    let mut history = History::default();
+    let broker = cluster.brokers.get_mut(&3).unwrap();
+    assert!(broker.stop().success());
+    wait_for_all(&client, "handed over", |it| [1, 2].contains(&it.leader)).await;
+    append_to_each(&client, &mut history, "during").await;
+
+    broker.restart();
+    let is_preferred = |it: &Partition| it.leader == it.replicas[0];
+    wait_for_all(&client, "led by preferred replicas", is_preferred).await;
+    append_to_each(&client, &mut history, "after").await;
+    assert_eq!(history.faults(&read_all(&client, TOPIC).await), [""; 0]);
+}

@@ -1,0 +1,89 @@
+//! A move obeys its rate limit, and says why it waits.
+
+use std::fs::{self, File};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use headwater_client::Record;
+use headwater_e2e::{
+    Broker, BrokerOptions, Process, Program, everything, headwater, read_all, start_cluster,
+};
+use rand::RngCore as _;
+
+const RECORD_BYTES: usize = 256 << 10;
+const RECORDS: usize = 32;
+
+fn run(broker: &Broker, line: &str) {
+    let output = headwater(&broker.endpoint(), &line.split(' ').collect::<Vec<_>>());
+    assert!(output.status.success(), "{line}: {output:?}");
+}
+
+/// Creates topic `t` with one replica, on the broker `on`.
+fn create_topic(broker: &Broker, on: i32) {
+    run(
+        broker,
+        "topic create t --partitions 1 --replication-factor 1",
+    );
+    run(broker, &format!("cluster move t 0 --to {on} --yes --wait"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_move_obeys_its_rate_limit() {
+    if !everything("") {
+        return;
+    }
+    let options = BrokerOptions {
+        settings: vec!["replication.move_bytes_per_second=1MiB".to_owned()],
+        ..BrokerOptions::default()
+    };
+    let (brokers, _secret) = start_cluster(vec![options; 2]);
+    create_topic(&brokers[0], 1);
+    let client = brokers[0].client().await;
+    for _ in 0..RECORDS {
+        // Random bytes do not compress.
+        let mut value = vec![0; RECORD_BYTES];
+        rand::rng().fill_bytes(&mut value);
+        let record = Record {
+            value: Some(value.into()),
+            ..Record::default()
+        };
+        client.append("t", 0, None, vec![record]).await.unwrap();
+    }
+
+    let began = Instant::now();
+    run(&brokers[0], "cluster move t 0 --to 2 --yes --wait");
+    let took = began.elapsed();
+    // The burst and the last message of the 8 MiB need no wait.
+    assert!(took >= Duration::from_secs(5), "it took only {took:?}");
+    assert_eq!(read_all(&client, "t").await.len(), RECORDS);
+}
+
+#[test]
+fn waiting_for_a_move_names_the_broker_that_is_down() {
+    if !everything("") {
+        return;
+    }
+    let (mut brokers, _secret) = start_cluster(vec![BrokerOptions::default(); 3]);
+    create_topic(&brokers[0], 3);
+    assert!(brokers[2].stop().success());
+
+    let home = tempfile::tempdir().unwrap();
+    let notes = home.path().join("notes");
+    let mut command = Command::new(Program::Cli.path());
+    command
+        .args("cluster move t 0 --to 2 --yes --wait --endpoint".split(' '))
+        .arg(brokers[0].endpoint())
+        .env_clear()
+        .env("XDG_CONFIG_HOME", home.path())
+        .stdout(Stdio::null())
+        .stderr(File::create(&notes).unwrap());
+    let mut waiting = Process::start(&mut command).unwrap();
+    let notes = || fs::read_to_string(&notes).unwrap();
+    let patience = Duration::from_secs(40);
+    let named = waiting.wait_until(patience, || notes().contains("broker 3 is down"));
+    assert!(named.is_ok(), "{named:?}: {}", notes());
+
+    brokers[2].restart();
+    let ended = waiting.wait(patience);
+    assert!(ended.is_some_and(|it| it.success()), "{}", notes());
+}
