@@ -343,6 +343,9 @@ pub const QUORUM_REQUEST_BYTES_MAX: usize = IMAGE_BYTES_MAX + (1 << 20);
 /// How long a broker that stops waits for others to lead in its place.
 pub const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// Time for a stopping broker to transfer the quorum's leadership. An election would take no longer.
+pub const RESIGN_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// How often a broker looks whether it is fenced.
 pub const FENCED_LOOK_INTERVAL: Duration = Duration::from_millis(250);
 

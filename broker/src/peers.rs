@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
 
-use headwater_core::ids::{BrokerId, ClusterId};
+use headwater_core::ids::{BrokerEpoch, BrokerId, ClusterId};
 use headwater_core::metadata::{Image, SAFETY_LEVEL};
 use headwater_proto::internal::v1::GetBrokerRequest;
 use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
@@ -72,7 +72,22 @@ pub struct Peers {
     channels: Mutex<HashMap<(String, Traffic), PeerChannel>>,
     cluster: Arc<OnceLock<ClusterId>>,
     /// Where brokers say that they are: newer than the metadata, which some do not have yet.
-    told: Mutex<HashMap<BrokerId, String>>,
+    told: Mutex<HashMap<BrokerId, Learnt>>,
+}
+
+/// An address that overrides the metadata until the broker's registration changes.
+struct Learnt {
+    address: String,
+    /// The epoch and address in the image when this was learnt.
+    registration: Option<(BrokerEpoch, String)>,
+}
+
+fn registration(image: &Image, broker: BrokerId) -> Option<(BrokerEpoch, String)> {
+    let broker = image.broker(broker)?;
+    Some((
+        broker.epoch,
+        broker.addresses.get(INTERNAL_LISTENER)?.clone(),
+    ))
 }
 
 impl Peers {
@@ -99,7 +114,7 @@ impl Peers {
         broker: BrokerId,
         traffic: Traffic,
     ) -> Option<PeerChannel> {
-        let told = self.told.lock().get(&broker).cloned();
+        let told = self.learnt(image, broker);
         let address = match &told {
             Some(address) => address,
             None => image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?,
@@ -130,11 +145,18 @@ impl Peers {
     }
 
     /// A broker has said where it is.
-    pub(crate) fn learn(&self, broker: BrokerId, address: &str) {
-        let mut told = self.told.lock();
-        if told.get(&broker).is_none_or(|known| known != address) {
-            told.insert(broker, address.to_owned());
-        }
+    pub(crate) fn learn(&self, image: &Image, broker: BrokerId, address: &str) {
+        let learnt = Learnt {
+            address: address.to_owned(),
+            registration: registration(image, broker),
+        };
+        self.told.lock().insert(broker, learnt);
+    }
+
+    fn learnt(&self, image: &Image, broker: BrokerId) -> Option<String> {
+        let told = self.told.lock();
+        let learnt = told.get(&broker)?;
+        (learnt.registration == registration(image, broker)).then(|| learnt.address.clone())
     }
 
     /// The connection to `host:port`; `None` if that is no address.

@@ -96,6 +96,11 @@ impl Broker {
         self.options.settings.push(setting.to_owned());
     }
 
+    /// The options of the next restart.
+    pub fn options_mut(&mut self) -> &mut BrokerOptions {
+        &mut self.options
+    }
+
     /// Where the data is.
     pub fn data_dir(&self) -> &Path {
         &self.data_dir

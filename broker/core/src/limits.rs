@@ -131,6 +131,10 @@ pub const QUORUM_PATIENCE_MS_MAX: u64 = 2_000;
 /// A broker that the quorum's leader has not heard for so long is fenced: others lead in its place. Longer than anybody takes
 /// to stand for election, so that a new leader has heard all who are there.
 pub const QUORUM_SESSION_MS: u64 = 3_000;
+/// A voter that has not responded for so long is replaced by a learner, if one has caught up. Longer than a usual restart.
+pub const QUORUM_VOTER_REPLACE_MS: u64 = 30_000;
+/// Time for one leadership transfer, during which the leader accepts no commands. As long as the shortest election timeout.
+pub const QUORUM_TRANSFER_MS: u64 = QUORUM_PATIENCE_MS_MIN;
 /// How long a broker may take to store an image before it is sent again, in milliseconds.
 pub const QUORUM_INSTALL_MS: u64 = 10_000;
 /// Bytes of entries in one message of the quorum.

@@ -140,7 +140,7 @@ impl QuorumService for Quorum {
                 Some(metadata) => metadata,
                 None => accepted.insert(self.accept(origin, &message).await?),
             };
-            self.peers.learn(from, &message.address);
+            self.peers.learn(&metadata.image(), from, &message.address);
             let delivered = metadata.deliver(from, message.message);
             delivered.map_err(unreadable)?;
         }

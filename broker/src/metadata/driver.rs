@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::time::timeout;
 
+use super::failure::{Failure, StopsOnPanic};
 use super::member::{FromOthers, Member, MemberParts};
 use super::{Proposal, Reply};
 use crate::error::BrokerError;
@@ -40,8 +41,7 @@ pub(super) struct Driver {
     pub(super) backend: Backend,
     /// `None` without a way to other brokers.
     pub(super) founding: Option<Founding>,
-    /// Set once the data directory is open.
-    pub(super) storage: Arc<OnceLock<Arc<Storage>>>,
+    pub(super) failure: Arc<Failure>,
     pub(super) image: Arc<ArcSwap<Image>>,
     /// Tells the reconciler that there is another image.
     pub(super) news: Sender<()>,
@@ -49,7 +49,9 @@ pub(super) struct Driver {
 
 impl Driver {
     pub(super) fn run(mut self, mut mailbox: UnboundedReceiver<Proposal>, runtime: Option<Handle>) {
-        loop {
+        let _guard = StopsOnPanic(self.failure.clone(), "metadata");
+        // No retry after a failed write or sync.
+        while self.failure.reason().is_none() {
             let first = match (&self.backend, &runtime) {
                 (Backend::Quorum(_), Some(runtime)) => {
                     match runtime.block_on(async { timeout(QUORUM_TICK, mailbox.recv()).await }) {
@@ -86,7 +88,7 @@ impl Driver {
     }
 
     fn take(&mut self, from_others: FromOthers) {
-        match (&mut self.backend, from_others, self.storage.get()) {
+        match (&mut self.backend, from_others, self.failure.storage.get()) {
             (Backend::Quorum(member), from_others, _) => member.take(from_others),
             // To go on alone would make two clusters of one.
             (Backend::Alone(_), FromOthers::Input(_), Some(storage)) => storage.give_up(
@@ -99,7 +101,7 @@ impl Driver {
 
     /// A broker that lost its disk and restarted with `--form` would serve an empty cluster to the old one's clients.
     fn stop_if_alone(&self, cluster: ClusterId, broker: BrokerId) {
-        if let (Backend::Alone(_), Some(storage)) = (&self.backend, self.storage.get()) {
+        if let (Backend::Alone(_), Some(storage)) = (&self.backend, self.failure.storage.get()) {
             storage.give_up(&format!(
                 "brokers of cluster {cluster} know this address as their broker {broker}, but the data directory \
                  belongs to another cluster; if this broker lost its disk, run `headwater broker replace {broker}` and \
@@ -115,7 +117,7 @@ impl Driver {
         match &mut self.backend {
             Backend::Alone(alone) => {
                 let (commands, replies): (Vec<Command>, Vec<Reply>) = group.into_iter().unzip();
-                match with_reserve(&self.storage, || alone.propose_all(&commands)) {
+                match with_reserve(&self.failure.storage, || alone.propose_all(&commands)) {
                     Ok(results) => {
                         publish(alone.image(), &self.image, &self.news);
                         for (reply, result) in replies.into_iter().zip(results) {
@@ -129,7 +131,7 @@ impl Driver {
                 for (command, reply) in group {
                     member.propose(&command, reply);
                 }
-                match with_reserve(&self.storage, || member.turn()) {
+                match with_reserve(&self.failure.storage, || member.turn()) {
                     Ok(()) => {
                         publish(member.image(), &self.image, &self.news);
                         member.answer();
@@ -164,7 +166,11 @@ impl Driver {
 
     fn failed(&self, error: &MetadataError, replies: impl IntoIterator<Item = Reply>) {
         let is_full = error.is_full();
-        match self.storage.get() {
+        let storage = match is_full {
+            true => self.failure.storage.get(),
+            false => self.failure.record(&error.to_string()),
+        };
+        match storage {
             Some(storage) if is_full => storage.met_full(),
             Some(storage) => storage.fail_with(&error.to_string()),
             None => tracing::error!(%error, "the metadata cannot be written"),

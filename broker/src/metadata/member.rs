@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
+use headwater_core::limits::QUORUM_SESSION_MS;
 use headwater_core::metadata::{Command, EncodedCommand, Image, MetadataError};
 use headwater_core::quorum::{Context, Input, Message, Output, Position, Quorum, Status};
 use headwater_core::replica::Ticket;
@@ -48,6 +49,8 @@ pub(super) enum FromOthers {
         command: EncodedCommand,
         reply: oneshot::Sender<Option<Position>>,
     },
+    /// This broker is about to stop. The reply says whether it leads and has a successor.
+    Resign { reply: oneshot::Sender<bool> },
     /// What became of a command that was forwarded.
     Forwarded {
         ticket: Ticket,
@@ -62,6 +65,8 @@ pub(super) struct Member {
     /// Those who have sent a command, by tickets that count down from the last one.
     placing: BTreeMap<Ticket, oneshot::Sender<Option<Position>>>,
     inputs: Vec<Input>,
+    /// The last known leader and the time of that knowledge, until its loss is logged.
+    last_leader: Option<(BrokerId, u64)>,
 }
 
 impl Member {
@@ -72,6 +77,7 @@ impl Member {
             underway: Underway::default(),
             placing: BTreeMap::new(),
             inputs: Vec::new(),
+            last_leader: None,
         }
     }
 
@@ -96,6 +102,10 @@ impl Member {
                 self.placing.insert(ticket, reply);
                 self.inputs.push(Input::Propose { ticket, command });
             }
+            FromOthers::Resign { reply } => {
+                let context = self.context();
+                let _ = reply.send(self.quorum.resign(&context));
+            }
             FromOthers::Forwarded { ticket, forwarded } => {
                 self.underway.forwarded(ticket, forwarded);
             }
@@ -106,12 +116,35 @@ impl Member {
         self.parts.clock.now().monotonic_ms
     }
 
-    /// Lets the quorum take a turn with all that has come.
-    pub(super) fn turn(&mut self) -> Result<(), MetadataError> {
-        let context = Context {
+    fn context(&self) -> Context {
+        Context {
             now_ms: self.now_ms(),
             random: rand::random(),
-        };
+        }
+    }
+
+    /// Warns once when a whole session has passed without a leader. A normal election is shorter.
+    fn warn_if_lost(&mut self, now_ms: u64, status: &Status) {
+        if let Some(leader) = status.leader {
+            self.last_leader = Some((leader, now_ms));
+        } else if let Some((last_leader, seen_ms)) = self
+            .last_leader
+            .take_if(|(_, seen_ms)| now_ms.saturating_sub(*seen_ms) >= QUORUM_SESSION_MS)
+        {
+            let voters: Vec<u32> = status.voters.present.iter().map(|id| id.0).collect();
+            tracing::warn!(
+                %last_leader,
+                term = status.term,
+                ?voters,
+                leaderless_ms = now_ms - seen_ms,
+                "this broker has lost the quorum"
+            );
+        }
+    }
+
+    /// Lets the quorum take a turn with all that has come.
+    pub(super) fn turn(&mut self) -> Result<(), MetadataError> {
+        let context = self.context();
         let mut inputs = std::mem::take(&mut self.inputs);
         inputs.extend(self.underway.proposals());
         for output in self.quorum.turn(&context, inputs)? {
@@ -119,6 +152,7 @@ impl Member {
         }
         let status = self.quorum.status(&context);
         self.underway.expire(context.now_ms, status.applied);
+        self.warn_if_lost(context.now_ms, &status);
         self.parts.session.confirm(status.confirmed_ms);
         self.parts.status.send_if_modified(|known| {
             let is_news = (known.term, known.leader, &known.voters)

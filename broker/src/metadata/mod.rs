@@ -4,14 +4,16 @@
 
 mod changes;
 mod driver;
+mod failure;
 mod member;
 mod post;
 mod reconcile;
 mod underway;
 
+use std::collections::BTreeSet;
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::mpsc as threads;
-use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
@@ -29,11 +31,12 @@ use tokio::runtime::Handle;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
 
 use self::driver::{Backend, Driver, Founding};
+use self::failure::{Failure, StopsOnPanic};
 use self::member::{FromOthers, Member, MemberParts};
 use self::post::Post;
 use crate::clock::{Clock, wall_ms};
 use crate::error::BrokerError;
-use crate::peers::Peers;
+use crate::peers::{INTERNAL_LISTENER, Peers};
 use crate::session::Session;
 use crate::storage::Storage;
 
@@ -48,6 +51,8 @@ pub struct MetadataHandle {
     proposals: mpsc::UnboundedSender<Proposal>,
     quorum: watch::Receiver<Status>,
     own: BrokerId,
+    failure: Arc<Failure>,
+    logged_addresses: Arc<BTreeSet<String>>,
     /// Ids of this broker's block that are not handed out yet.
     producer_ids: Arc<Mutex<Range<i64>>>,
 }
@@ -98,7 +103,7 @@ pub(crate) struct Membership {
 
 /// Metadata that is decided on, and that nobody carries out yet.
 pub(crate) struct Undone {
-    storage: Arc<OnceLock<Arc<Storage>>>,
+    failure: Arc<Failure>,
     link: reconcile::Link,
 }
 
@@ -109,12 +114,17 @@ impl Undone {
         reconciler: Reconciler,
         storage: Arc<Storage>,
     ) -> std::io::Result<()> {
-        drop(self.storage.set(storage));
+        if let Some(reason) = self.failure.attach(storage) {
+            return Err(std::io::Error::other(reason));
+        }
         let revision = reconciler.image.revision().0;
         self.link.topology.send_replace(revision);
         self.link.carried_out.send_replace(revision);
         let thread = std::thread::Builder::new().name("reconciler".to_owned());
-        thread.spawn(move || reconciler.run(&self.link))?;
+        thread.spawn(move || {
+            let _guard = StopsOnPanic(self.failure, "reconciler");
+            reconciler.run(&self.link);
+        })?;
         Ok(())
     }
 }
@@ -144,6 +154,10 @@ impl MetadataHandle {
             Decider::Quorum(quorum) => quorum.image(),
         };
         let image = Arc::new(ArcSwap::new(image.clone()));
+        let logged_addresses = Arc::new(match &decider {
+            Decider::Alone(_) => BTreeSet::new(),
+            Decider::Quorum(quorum) => quorum.logged_addresses(INTERNAL_LISTENER),
+        });
         let (changed, topology) = watch::channel(0);
         let (done, carried_out) = watch::channel(0);
         let (proposals, mailbox) = mpsc::unbounded_channel();
@@ -168,7 +182,7 @@ impl MetadataHandle {
                 Backend::Quorum(Box::new(Member::new(*quorum, parts.clone())))
             }
         };
-        let storage = Arc::new(OnceLock::new());
+        let failure = Arc::new(Failure::default());
         let founding = membership.map(|membership| {
             let post = Post {
                 peers: membership.peers,
@@ -187,7 +201,7 @@ impl MetadataHandle {
         let driver = Driver {
             backend,
             founding,
-            storage: storage.clone(),
+            failure: failure.clone(),
             image: image.clone(),
             news,
         };
@@ -209,9 +223,11 @@ impl MetadataHandle {
             proposals,
             quorum,
             own,
+            failure: failure.clone(),
+            logged_addresses,
             producer_ids: Arc::default(),
         };
-        Ok((handle, Undone { storage, link }))
+        Ok((handle, Undone { failure, link }))
     }
 
     /// How the quorum stands. A broker that is alone leads it.
@@ -273,7 +289,10 @@ impl MetadataHandle {
     /// Proposes a command. It is durable, and in the image, when this returns.
     pub async fn propose<C: Answered>(&self, command: C) -> Result<C::Answer, BrokerError> {
         let answer = send(&self.proposals, command.into()).await;
-        let applied = answer.unwrap_or(Err(BrokerError::Draining))?;
+        let applied = answer.unwrap_or_else(|_| {
+            let reason = self.failure.reason();
+            Err(reason.map_or(BrokerError::Draining, BrokerError::StorageFailed))
+        })?;
         Ok(C::answer(applied))
     }
 
@@ -319,6 +338,22 @@ impl MetadataHandle {
             .propose_repeatable(InitNamedProducer { name, time_ms })
             .await?;
         Ok((producer.id, producer.epoch))
+    }
+
+    /// Transfers the quorum's leadership, if this broker has it and another voter can take it. Waits for the successor.
+    pub(crate) async fn resign(&self) {
+        let (reply, has_successor) = oneshot::channel();
+        let resign = FromOthers::Resign { reply };
+        drop(self.proposals.send(Proposal::FromOthers(resign)));
+        if has_successor.await == Ok(true) {
+            let is_succeeded = |status: &Status| status.leader.is_some_and(|id| id != self.own);
+            drop(self.quorum.clone().wait_for(is_succeeded).await);
+        }
+    }
+
+    /// The internal addresses in the metadata log as it was at the start.
+    pub(crate) fn logged_addresses(&self) -> &BTreeSet<String> {
+        &self.logged_addresses
     }
 
     /// Ends both threads; what was proposed before is done.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context as _, bail};
+use futures::future::join_all;
 use headwater_core::ids::{BrokerId, ClusterId, IncarnationId};
 use headwater_core::metadata::{EncodedCommand, Image, RegisterBroker};
 use headwater_core::reason::Reason;
@@ -57,27 +58,31 @@ pub(super) async fn find_others(
     registration: RegisterBroker,
     retired: Arc<OnceLock<Retired>>,
 ) {
+    let own = registration.addresses.get(INTERNAL_LISTENER).cloned();
     let Ok(command) = EncodedCommand::of(&registration.into(), &metadata.image()) else {
         return;
     };
+    let logged = metadata.logged_addresses();
+    let addresses: BTreeSet<&String> = settings.join.iter().chain(logged).collect();
     while metadata.quorum().leader.is_none() {
-        for address in &settings.join {
-            if let Some((cluster, Some(id))) = peers.identify(address).await
+        let identities = join_all(addresses.iter().map(|address| peers.identify(address))).await;
+        for (address, identity) in addresses.iter().zip(identities) {
+            if let Some((cluster, Some(id))) = identity
                 && peers.cluster() == Some(cluster)
             {
-                peers.learn(id, address);
+                peers.learn(&metadata.image(), id, address);
             }
         }
         tokio::time::sleep(JOIN_RETRY).await;
         // Whoever is asked brings it to the leader, which has this broker's address then. Those that it knows of itself may
         // have to say that it was retired.
         if metadata.quorum().leader.is_none() {
-            let image = metadata.image();
-            let known = image
-                .brokers()
-                .filter_map(|broker| broker.addresses.get(INTERNAL_LISTENER));
-            let addresses: BTreeSet<&String> = settings.join.iter().chain(known).collect();
-            if let Err(error) = ask(addresses, &peers, &command).await {
+            // This broker has no leader to pass it to, and would only delay the others.
+            let others = addresses
+                .iter()
+                .copied()
+                .filter(|it| Some(*it) != own.as_ref());
+            if let Err(error) = ask(others.collect::<Vec<_>>(), &peers, &command).await {
                 tracing::warn!(
                     error = format!("{error:#}"),
                     "this broker cannot rejoin the cluster"

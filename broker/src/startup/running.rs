@@ -14,7 +14,7 @@ use tokio::time::timeout_at;
 
 use crate::admin_http::Readiness;
 use crate::facade::Broker;
-use crate::limits::{HAND_OVER_TIMEOUT, RELEASE_WAIT};
+use crate::limits::{HAND_OVER_TIMEOUT, RELEASE_WAIT, RESIGN_TIMEOUT};
 use crate::partition::message::Message;
 use crate::standing::{Standing, Station};
 
@@ -145,6 +145,12 @@ impl Running {
         process.draining.send_replace(true);
         process.stopped.send_replace(true);
         hand_over(&broker).await;
+        let resigned = tokio::time::timeout(RESIGN_TIMEOUT, broker.metadata.resign());
+        if resigned.await.is_err() {
+            tracing::warn!(
+                "the quorum's leadership was not transferred; the other voters elect a leader"
+            );
+        }
         end_all(process, broker.settings.shutdown_grace).await;
         broker.metadata.stop().await;
         let mut result = Ok(());

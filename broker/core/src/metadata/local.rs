@@ -117,7 +117,10 @@ impl LocalBackend {
             self.image = Arc::new(image);
             if self.log.is_long() {
                 let snapshot = encode_image(&self.image);
-                self.log.compact(self.image.revision().0, &snapshot, &[]);
+                // These commands are durable. The next call reports the failure.
+                if let Err(error) = self.log.compact(self.image.revision().0, &snapshot, &[]) {
+                    tracing::error!(%error, "compacting the metadata log has failed");
+                }
             }
         }
         Ok(answers)

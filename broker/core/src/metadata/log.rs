@@ -223,6 +223,13 @@ impl EntryLog {
         self.failed
     }
 
+    fn check_usable(&self) -> Result<(), MetadataError> {
+        match self.failed {
+            true => Err(MetadataError::Failed),
+            false => Ok(()),
+        }
+    }
+
     /// Where the next entry goes.
     fn end(&self) -> u64 {
         self.ends.last().copied().unwrap_or(self.snapshot_end)
@@ -232,7 +239,7 @@ impl EntryLog {
     /// before. When this returns `Ok` they are durable. After an error whether they are is only
     /// known after the next open; unless the disk was full the log takes nothing more.
     pub(crate) fn append(&mut self, entries: &[(u64, Vec<u8>)]) -> Result<(), MetadataError> {
-        assert!(!self.failed, "what the disk holds is not known");
+        self.check_usable()?;
         let (mut frames, start) = (Vec::new(), self.end());
         let ends = push_entries(&mut frames, start, entries);
         let path = Path::new(LOG);
@@ -255,7 +262,7 @@ impl EntryLog {
     /// Takes all entries away but the first `kept`. When this returns `Ok` they are gone for good: the mark goes back first,
     /// as nothing below it may be missing.
     pub(crate) fn truncate(&mut self, kept: usize) -> Result<(), MetadataError> {
-        assert!(!self.failed, "what the disk holds is not known");
+        self.check_usable()?;
         self.ends.truncate(kept);
         let (path, end) = (Path::new(LOG), self.end());
         self.failed = true;
@@ -272,26 +279,26 @@ impl EntryLog {
         self.end() - self.snapshot_end > self.compact_bytes
     }
 
-    /// Puts a snapshot in the place of everything before it, and `entries` behind it; whether that
-    /// went well. What was appended stays so if not.
+    /// Puts a snapshot in the place of everything before it, and `entries` behind it; `false` if the
+    /// disk is full. Appended entries stay durable in any case. After an error the log takes nothing more.
     pub(crate) fn compact(
         &mut self,
         number: u64,
         snapshot: &[u8],
         entries: &[(u64, Vec<u8>)],
-    ) -> bool {
+    ) -> Result<bool, MetadataError> {
         match self.replace(self.format, number, snapshot, entries) {
-            Ok(()) => return true,
+            Ok(()) => Ok(true),
             Err(error) if error.is_full() && !self.failed => {
                 tracing::warn!(%error, "no space to compact the metadata log; trying again later");
                 self.compact_bytes += METADATA_LOG_BYTES_COMPACT;
+                Ok(false)
             }
             Err(error) => {
-                tracing::error!(%error, "compacting the metadata log has failed");
                 self.failed = true;
+                Err(error)
             }
         }
-        false
     }
 
     /// Puts a log of a snapshot and entries in the place of this one. Unless the log has failed since, nothing has changed
@@ -303,6 +310,7 @@ impl EntryLog {
         snapshot: &[u8],
         entries: &[(u64, Vec<u8>)],
     ) -> Result<(), MetadataError> {
+        self.check_usable()?;
         let mut new = new_log(format, self.generation + 1, number, snapshot);
         let snapshot_end = new.len() as u64;
         let ends = push_entries(&mut new, 0, entries);

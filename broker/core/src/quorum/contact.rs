@@ -1,6 +1,6 @@
 //! When brokers have heard each other.
 
-use super::message::Message;
+use super::message::{Body, Message};
 
 /// What is known of the connection with another broker.
 #[derive(Clone, Copy, Default, Debug)]
@@ -9,6 +9,10 @@ pub(super) struct Contact {
     heard_ms: Option<u64>,
     /// When that was sent, by its clock.
     last_sent_ms: u64,
+    /// Arrival of its last response. Unlike a request, a response proves that it receives messages too.
+    responded_ms: Option<u64>,
+    /// When that response was sent, by its clock.
+    response_sent_ms: u64,
     /// When this broker sent the message that the other one had got last when it sent its own last one.
     echo_ms: Option<u64>,
     /// When this broker sent the last message that the other one has surely got, by this broker's clock.
@@ -20,6 +24,10 @@ impl Contact {
     pub(super) fn heard(&mut self, now_ms: u64, term: u64, message: &Message) {
         self.heard_ms = Some(now_ms);
         self.last_sent_ms = message.sent_ms;
+        if matches!(message.body, Body::Appended { .. } | Body::Vote { .. }) {
+            self.responded_ms = Some(now_ms);
+            self.response_sent_ms = message.sent_ms;
+        }
         // What an earlier process of this broker has sent may lie ahead of this one's clock.
         let counts = message.term <= term && (1..=now_ms).contains(&message.echo_ms);
         self.echo_ms = counts.then_some(message.echo_ms);
@@ -30,8 +38,17 @@ impl Contact {
         self.heard_ms
     }
 
-    pub(super) fn last_sent_ms(&self) -> u64 {
-        self.last_sent_ms
+    pub(super) fn responded_ms(&self) -> Option<u64> {
+        self.responded_ms
+    }
+
+    /// The echo for an outgoing message. A leader's echo extends the receiver's session, so it covers only responses:
+    /// nothing else delays fencing.
+    pub(super) fn echo_for(&self, body: &Body) -> u64 {
+        match body {
+            Body::AskVote { .. } | Body::Vote { .. } | Body::Appended { .. } => self.last_sent_ms,
+            Body::Append { .. } | Body::Install(_) | Body::TimeoutNow => self.response_sent_ms,
+        }
     }
 
     pub(super) fn echo_ms(&self) -> Option<u64> {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::contact::Contact;
 use super::entry::Payload;
 use super::message::Body;
+use super::transfer::Transfer;
 use super::{Context, Quorum, Role};
 use crate::ids::BrokerId;
 use crate::limits::{
@@ -19,6 +20,9 @@ pub(super) struct Leading {
     pub(super) followers: BTreeMap<BrokerId, Follower>,
     /// When the metadata was last asked to fence a broker, or to retire it.
     pub(super) judged_ms: BTreeMap<BrokerId, u64>,
+    pub(super) transfer: Option<Transfer>,
+    /// The target of the last transfer that timed out, and the time of the timeout.
+    pub(super) failed_transfer: Option<(BrokerId, u64)>,
 }
 
 /// How far another broker is.
@@ -43,6 +47,8 @@ impl Quorum {
             begun: begun.index,
             followers: BTreeMap::new(),
             judged_ms: BTreeMap::new(),
+            transfer: None,
+            failed_transfer: None,
         });
     }
 

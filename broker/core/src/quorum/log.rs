@@ -130,6 +130,11 @@ impl Log {
         &last.expect("the snapshot names voters").1
     }
 
+    /// The voters before the last change; `None` if the snapshot includes that change.
+    pub(super) fn previous_voters(&self) -> Option<&Voters> {
+        self.voters.iter().rev().nth(1).map(|(_, voters)| voters)
+    }
+
     /// From where on the present voters vote.
     pub(super) fn voters_since(&self) -> u64 {
         self.voters.last().map_or(0, |(since, _)| *since)
@@ -233,15 +238,19 @@ impl Log {
     }
 
     /// Puts an image in the place of the entries that it holds, once they take much room.
-    pub(super) fn compact_if_long(&mut self, applied: u64, image: &Image) {
+    pub(super) fn compact_if_long(
+        &mut self,
+        applied: u64,
+        image: &Image,
+    ) -> Result<(), MetadataError> {
         if !self.file.is_long() || applied == self.start.index || self.saved < self.entries.len() {
-            return;
+            return Ok(());
         }
         let snapshot = self.snapshot(applied, image);
         let kept = self.place(applied + 1).expect("it is behind the start");
         let bytes = SnapshotMessage::from(&snapshot).encode_to_vec();
         let frames = self.frames(kept);
-        if self.file.compact(applied, &bytes, &frames) {
+        if self.file.compact(applied, &bytes, &frames)? {
             self.entries.drain(..kept);
             self.start = snapshot.last;
             self.start_checksum = snapshot.checksum;
@@ -250,6 +259,7 @@ impl Log {
             self.voters.retain(|(since, _)| *since > applied);
             self.voters.insert(0, (applied, snapshot.voters));
         }
+        Ok(())
     }
 
     #[cfg(test)]

@@ -22,7 +22,12 @@ pub struct Message {
 #[derive(Clone, Debug)]
 pub(super) enum Body {
     /// May the sender lead? In a trial it only asks whether it would be elected.
-    AskVote { last: Position, is_trial: bool },
+    AskVote {
+        last: Position,
+        is_trial: bool,
+        /// The leader has asked for this election, so voters that still hear it vote too.
+        is_transfer: bool,
+    },
     /// The answer.
     Vote { is_granted: bool, is_trial: bool },
     /// The leader's entries behind `previous`, perhaps none.
@@ -37,6 +42,8 @@ pub(super) enum Body {
     /// The sender's log agrees with the leader's up to the index `has`, and what lies behind it was not taken if
     /// `is_refused`.
     Appended { has: u64, is_refused: bool },
+    /// The leader asks the receiver to campaign at once. Only for brokers that support feature level 7.
+    TimeoutNow,
 }
 
 /// An image, and where in the log it stands.
@@ -56,7 +63,7 @@ struct Envelope {
     sent_ms: u64,
     #[prost(uint64, tag = "3")]
     echo_ms: u64,
-    #[prost(oneof = "Kind", tags = "4, 5, 6, 7, 8")]
+    #[prost(oneof = "Kind", tags = "4, 5, 6, 7, 8, 9")]
     kind: Option<Kind>,
 }
 
@@ -72,6 +79,8 @@ enum Kind {
     Install(SnapshotMessage),
     #[prost(message, tag = "8")]
     Appended(AppendedMessage),
+    #[prost(message, tag = "9")]
+    TimeoutNow(()),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -82,6 +91,8 @@ struct AskVoteMessage {
     last_index: u64,
     #[prost(bool, tag = "3")]
     is_trial: bool,
+    #[prost(bool, tag = "4")]
+    is_transfer: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -131,10 +142,15 @@ impl Message {
     /// The form in which it travels.
     pub fn encode(&self) -> Vec<u8> {
         let kind = match &self.body {
-            Body::AskVote { last, is_trial } => Kind::AskVote(AskVoteMessage {
+            Body::AskVote {
+                last,
+                is_trial,
+                is_transfer,
+            } => Kind::AskVote(AskVoteMessage {
                 last_term: last.term,
                 last_index: last.index,
                 is_trial: *is_trial,
+                is_transfer: *is_transfer,
             }),
             Body::Vote {
                 is_granted,
@@ -153,6 +169,7 @@ impl Message {
                 entries: entries.iter().map(EntryMessage::from).collect(),
                 committed: *committed,
             }),
+            Body::TimeoutNow => Kind::TimeoutNow(()),
             Body::Install(snapshot) => Kind::Install(snapshot.into()),
             Body::Appended { has, is_refused } => Kind::Appended(AppendedMessage {
                 has: *has,
@@ -181,6 +198,7 @@ impl Message {
                     index: ask.last_index,
                 },
                 is_trial: ask.is_trial,
+                is_transfer: ask.is_transfer,
             },
             Kind::Vote(vote) => Body::Vote {
                 is_granted: vote.is_granted,
@@ -194,6 +212,7 @@ impl Message {
                 entries: append.entries.into_iter().map(Entry::from).collect(),
                 committed: append.committed,
             },
+            Kind::TimeoutNow(()) => Body::TimeoutNow,
             Kind::Install(snapshot) => Body::Install(snapshot.into()),
             Kind::Appended(AppendedMessage { has, is_refused }) => {
                 Body::Appended { has, is_refused }

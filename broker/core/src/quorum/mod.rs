@@ -1,6 +1,6 @@
 //! How several brokers agree on the metadata: Raft, as a function of time, messages and a disk.
 //!
-//! One broker leads the quorum. It puts each [`Command`](crate::metadata::Command) at the end of a log that all brokers
+//! One broker leads the quorum. It puts each [`Command`] at the end of a log that all brokers
 //! copy; what a majority of the [`Voters`] has on its disks is committed, and each broker applies it to its own
 //! [`Image`]. Refused commands are in the log as well and change nothing, so every broker knows for itself what became of
 //! each command.
@@ -32,10 +32,11 @@ mod stand;
 mod survivor;
 #[cfg(test)]
 mod tests;
+mod transfer;
 mod upkeep;
 mod voters;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_log::Disk;
@@ -54,7 +55,7 @@ pub use self::survivor::Survivor;
 pub use self::voters::Voters;
 use crate::ids::BrokerId;
 use crate::metadata::{
-    Applied, EncodedCommand, Image, LocalBackend, MetadataError, Refused, decode_image,
+    Applied, Command, EncodedCommand, Image, LocalBackend, MetadataError, Refused, decode_image,
 };
 use crate::replica::Ticket;
 
@@ -159,6 +160,10 @@ pub struct Quorum {
     followed_ms: Option<u64>,
     /// Set until the broker has caught up after damage to its log or vote.
     rejoin: Option<Rejoin>,
+    /// The newest confirmation under any leader. It bridges an election.
+    last_confirmed_ms: Option<u64>,
+    /// Set by [`Quorum::resign`].
+    is_resigning: bool,
     outputs: Vec<Output>,
 }
 
@@ -216,6 +221,8 @@ impl Quorum {
             contacts: BTreeMap::new(),
             followed_ms: None,
             rejoin: None,
+            last_confirmed_ms: None,
+            is_resigning: false,
             outputs: Vec::new(),
             log,
         }
@@ -226,6 +233,21 @@ impl Quorum {
         &self.image
     }
 
+    /// Each broker's address for `listener`, from its newest registration on this disk, committed or not. After a restart the
+    /// image alone is as old as the snapshot until a leader is found.
+    pub fn logged_addresses(&self, listener: &str) -> BTreeSet<String> {
+        let mut addresses = BTreeMap::new();
+        for broker in self.image.brokers() {
+            addresses.insert(broker.storage, broker.addresses.get(listener).cloned());
+        }
+        for entry in (self.applied + 1..).map_while(|index| self.log.entry(index)) {
+            if let Ok(Some(Command::RegisterBroker(mut broker))) = entry.command() {
+                addresses.insert(broker.storage, broker.addresses.remove(listener));
+            }
+        }
+        addresses.into_values().flatten().collect()
+    }
+
     /// How the quorum stands.
     pub fn status(&self, context: &Context) -> Status {
         Status {
@@ -233,7 +255,7 @@ impl Quorum {
             leader: self.leader,
             voters: self.log.voters().clone(),
             applied: self.applied,
-            confirmed_ms: self.confirmed_ms(context),
+            confirmed_ms: self.session_ms(context),
             informed_ms: self.informed_ms(context),
         }
     }
@@ -266,11 +288,18 @@ impl Quorum {
         self.apply()?;
         self.finish_rejoin()?;
         self.spread(context);
+        self.send_timeout_now(context);
+        self.last_confirmed_ms = self.last_confirmed_ms.max(self.confirmed_ms(context));
         Ok(std::mem::take(&mut self.outputs))
     }
 
     fn propose(&mut self, ticket: Ticket, command: EncodedCommand) {
         self.outputs.push(match &self.role {
+            // The successor could never catch up. The proposer retries.
+            Role::Leader(leading) if leading.transfer.is_some() => Output::NotLeader {
+                ticket,
+                leader: None,
+            },
             Role::Leader(_) => Output::Placed {
                 ticket,
                 at: self
@@ -302,9 +331,16 @@ impl Quorum {
             .heard(context.now_ms, self.ballot.term(), &message);
         let Message { term, body, .. } = message;
         match body {
-            Body::AskVote { last, is_trial } => {
-                self.asked_for_vote(context, from, term, last, is_trial);
+            Body::AskVote {
+                last,
+                is_trial,
+                is_transfer,
+            } => {
+                if is_transfer || !self.has_live_leader(context) {
+                    self.asked_for_vote(context, from, term, last, is_trial);
+                }
             }
+            Body::TimeoutNow => self.receive_timeout_now(context, from, term),
             Body::Vote {
                 is_granted,
                 is_trial,
@@ -349,8 +385,7 @@ impl Quorum {
             self.outputs.push(Output::Decided { at, result });
             self.applied = index;
         }
-        self.log.compact_if_long(self.applied, &self.image);
-        Ok(())
+        self.log.compact_if_long(self.applied, &self.image)
     }
 
     /// Goes on under a later term, in which nobody was given a vote yet.
@@ -373,7 +408,7 @@ impl Quorum {
             sent_ms: context.now_ms,
             echo_ms: match self.rejoin {
                 Some(_) => 0,
-                None => contact.last_sent_ms(),
+                None => contact.echo_for(&body),
             },
             body,
         };

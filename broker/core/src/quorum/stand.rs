@@ -4,15 +4,25 @@
 use std::collections::BTreeSet;
 
 use super::message::Body;
-use super::{Context, Position, Quorum, Role};
+use super::{Context, Position, Quorum, Role, Voters};
 use crate::ids::BrokerId;
-use crate::limits::{QUORUM_BEAT_MS, QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN};
+use crate::limits::{
+    QUORUM_BEAT_MS, QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN, QUORUM_SESSION_MS,
+};
 
 /// A broker that wants to lead.
 pub(super) struct Candidate {
     is_trial: bool,
     /// Who has said yes.
     votes: BTreeSet<BrokerId>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Campaign {
+    PreVote,
+    Election,
+    /// An election that the leader has asked for.
+    Transfer,
 }
 
 impl Quorum {
@@ -25,14 +35,28 @@ impl Quorum {
 
     pub(super) fn stand_if_due(&mut self, context: &Context) {
         let voters = self.log.voters();
-        let is_alone = voters.all().len() == 1;
+        let is_alone = voters.has(self.own) && voters.all().len() == 1;
         let silent_ms = context.now_ms.saturating_sub(self.calm_since_ms);
-        if voters.has(self.own) && (is_alone || silent_ms >= self.patience_ms) {
-            self.stand(context, true);
+        if self.may_campaign() && (is_alone || silent_ms >= self.patience_ms) {
+            self.stand(context, Campaign::PreVote);
+        } else if silent_ms >= QUORUM_SESSION_MS {
+            // A learner that receives nothing must not keep proposing its own unfencing.
+            self.follow(None);
         }
     }
 
-    fn stand(&mut self, context: &Context, is_trial: bool) {
+    /// A removed voter campaigns until its removal is committed, because the remaining voters may lack that entry and still
+    /// need its vote. Its own vote does not count (section 4.2.2 of the Raft thesis).
+    fn may_campaign(&self) -> bool {
+        let was_voter = |voters: &Voters| voters.has(self.own);
+        self.log.voters().has(self.own)
+            || (self.committed < self.log.voters_since()
+                && self.log.previous_voters().is_some_and(was_voter))
+    }
+
+    pub(super) fn stand(&mut self, context: &Context, campaign: Campaign) {
+        let is_trial = campaign == Campaign::PreVote;
+        let is_transfer = campaign == Campaign::Transfer;
         self.follow(None);
         self.calm(context);
         if self.rejoin.is_some() {
@@ -50,7 +74,16 @@ impl Quorum {
         let last = self.log.last();
         for voter in self.log.voters().all() {
             if voter != self.own {
-                self.send(context, voter, term, Body::AskVote { last, is_trial });
+                self.send(
+                    context,
+                    voter,
+                    term,
+                    Body::AskVote {
+                        last,
+                        is_trial,
+                        is_transfer,
+                    },
+                );
             }
         }
         self.count_votes(context);
@@ -62,10 +95,16 @@ impl Quorum {
         };
         if self.log.voters().agree(|broker| votes.contains(&broker)) {
             match is_trial {
-                true => self.stand(context, false),
+                true => self.stand(context, Campaign::Election),
                 false => self.lead(context),
             }
         }
+    }
+
+    pub(super) fn has_live_leader(&self, context: &Context) -> bool {
+        let silent_ms = context.now_ms.saturating_sub(self.calm_since_ms);
+        let hears_leader = self.leader.is_some() && silent_ms < QUORUM_PATIENCE_MS_MIN;
+        hears_leader || matches!(self.role, Role::Leader(_))
     }
 
     pub(super) fn asked_for_vote(
@@ -76,11 +115,6 @@ impl Quorum {
         last: Position,
         is_trial: bool,
     ) {
-        let silent_ms = context.now_ms.saturating_sub(self.calm_since_ms);
-        let hears_leader = self.leader.is_some() && silent_ms < QUORUM_PATIENCE_MS_MIN;
-        if hears_leader || matches!(self.role, Role::Leader(_)) {
-            return;
-        }
         if !is_trial && term > self.ballot.term() {
             self.enter(context, term);
         }

@@ -5,6 +5,7 @@
 //! - who leads has all that is committed.
 
 mod cluster;
+mod membership;
 
 use std::collections::BTreeSet;
 
@@ -195,4 +196,12 @@ fn the_image_of_another_cluster_is_not_installed() {
         .unwrap();
     assert_eq!(own.image().cluster(), cluster);
     assert_eq!(own.status(&context).term, 1);
+}
+
+#[test]
+fn a_failed_compaction_is_returned() {
+    let mut cluster = Cluster::new(1, 3);
+    cluster.run(2_000, Faults::NONE);
+    let error = cluster.fail_compaction(2);
+    assert!(error.to_string().contains("metadata/log"), "{error}");
 }

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use super::entry::Payload;
 use super::{Context, Quorum, Role, Voters};
 use crate::ids::BrokerId;
-use crate::limits::{QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN, QUORUM_SESSION_MS};
+use crate::limits::{
+    QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN, QUORUM_SESSION_MS, QUORUM_VOTER_REPLACE_MS,
+};
 use crate::metadata::{Broker, Command, Duty, EncodedCommand};
 
 impl Quorum {
@@ -28,6 +30,14 @@ impl Quorum {
         }
     }
 
+    /// [`Quorum::confirmed_ms`], or a recent confirmation by the previous leader, so that a change of leader does not end the
+    /// session. The next leader waits longer than that before it fences a broker.
+    pub(super) fn session_ms(&self, context: &Context) -> Option<u64> {
+        let is_recent = |ms: &u64| context.now_ms.saturating_sub(*ms) < QUORUM_PATIENCE_MS_MAX;
+        let previous = self.last_confirmed_ms.filter(is_recent);
+        self.confirmed_ms(context).max(previous)
+    }
+
     /// Since when this broker may lack something that is committed. A leader that is deposed learns that within
     /// [`QUORUM_PATIENCE_MS_MAX`], and its followers with it.
     pub(super) fn informed_ms(&self, context: &Context) -> Option<u64> {
@@ -48,11 +58,14 @@ impl Quorum {
         let voters = self.log.voters();
         let is_settled = self.committed >= self.log.voters_since().max(leading.begun);
         let is_dismissed = is_settled && !voters.has(self.own);
-        if is_dismissed || context.now_ms.saturating_sub(heard_ms) > QUORUM_PATIENCE_MS_MAX {
+        let is_transferring =
+            (is_dismissed || self.is_resigning) && self.keep_transferring(context);
+        let has_lost_majority = context.now_ms.saturating_sub(heard_ms) > QUORUM_PATIENCE_MS_MAX;
+        if has_lost_majority || (is_dismissed && !is_transferring) {
             self.follow(None);
             return self.calm(context);
         }
-        if !is_settled {
+        if !is_settled || is_transferring {
             return;
         }
         if let Some(voters) = self.next_voters(context) {
@@ -100,16 +113,22 @@ impl Quorum {
             true => leading.since_ms.saturating_sub(QUORUM_PATIENCE_MS_MIN),
             false => leading.since_ms,
         };
-        let heard_ms = self
-            .contacts
-            .get(&broker.id)
-            .and_then(|contact| contact.heard_ms());
-        let heard_ms = heard_ms.unwrap_or(0).max(since_ms);
-        context.now_ms.saturating_sub(heard_ms) >= QUORUM_SESSION_MS
+        let responded_ms = self.responded_ms(broker.id).unwrap_or(0).max(since_ms);
+        context.now_ms.saturating_sub(responded_ms) >= QUORUM_SESSION_MS
+    }
+
+    /// Whether a broker has not responded to this leader for so long that it should lose its vote.
+    fn is_dead(&self, context: &Context, broker: BrokerId) -> bool {
+        let Role::Leader(leading) = &self.role else {
+            return false;
+        };
+        let responded_ms = self.responded_ms(broker).unwrap_or(0).max(leading.since_ms);
+        broker != self.own && context.now_ms.saturating_sub(responded_ms) >= QUORUM_VOTER_REPLACE_MS
     }
 
     /// Who is to vote from now on, if others are. Voters become more when enough brokers have caught up, and never two. One
-    /// that leaves the cluster votes until another one can in its place, or else until it holds nothing any more.
+    /// that leaves the cluster votes until another one can in its place, or else until it holds nothing any more. A dead
+    /// one votes until a learner can replace it.
     fn next_voters(&self, context: &Context) -> Option<Voters> {
         let Voters { present, former } = self.log.voters();
         if !former.is_empty() {
@@ -125,7 +144,14 @@ impl Quorum {
         let staying = self.image.brokers().filter(stays);
         let mut next: Vec<BrokerId> = staying.map(|broker| broker.id).collect();
         // Those who vote go on, the leader first.
-        next.sort_by_key(|id| (!present.contains(id), !is_here(*id), *id != self.own));
+        next.sort_by_key(|id| {
+            (
+                self.is_dead(context, *id),
+                !present.contains(id),
+                !is_here(*id),
+                *id != self.own,
+            )
+        });
         // No rack should have a majority. A broker that is away must not be preferred for its rack.
         if next.iter().all(|id| is_here(*id)) {
             next = self.image.racks().interleave(&next);
@@ -140,7 +166,9 @@ impl Quorum {
             broker.duty == Duty::Leaving && broker.replicas > 0 && present.contains(&broker.id)
         };
         let waits = next.len() < present.len() && self.image.brokers().any(leaves_later);
-        (!next.is_empty() && next != *present && !waits).then(|| Voters {
+        // The change takes effect at once, so without a live majority of the new voters nothing would commit any more.
+        let has_majority = 2 * next.iter().filter(|id| is_here(**id)).count() > next.len();
+        (has_majority && next != *present && !waits).then(|| Voters {
             present: next,
             former: present.clone(),
         })
@@ -154,10 +182,16 @@ impl Quorum {
             .followers
             .get(&broker)
             .is_some_and(|other| other.has >= self.committed);
-        let heard_ms = self
-            .contacts
-            .get(&broker)
-            .and_then(|contact| contact.heard_ms());
-        has_all && heard_ms.is_some_and(|ms| context.now_ms - ms < QUORUM_PATIENCE_MS_MIN)
+        has_all && self.is_responsive(context, broker)
+    }
+
+    pub(super) fn responded_ms(&self, broker: BrokerId) -> Option<u64> {
+        self.contacts.get(&broker)?.responded_ms()
+    }
+
+    /// Whether a broker has responded within the shortest election timeout.
+    pub(super) fn is_responsive(&self, context: &Context, broker: BrokerId) -> bool {
+        let responded_ms = self.responded_ms(broker);
+        responded_ms.is_some_and(|ms| context.now_ms.saturating_sub(ms) < QUORUM_PATIENCE_MS_MIN)
     }
 }

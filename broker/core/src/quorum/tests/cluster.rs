@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use headwater_log::sim::{SimDisk, Survival};
+use headwater_log::sim::{Fault, SimDisk, SimOp, Survival};
 use uuid::Uuid;
 
 use super::*;
@@ -70,6 +70,10 @@ pub(super) struct Cluster {
     cut: BTreeSet<(u32, u32)>,
     /// Brokers that reach nobody and are reached by nobody.
     alone: BTreeSet<u32>,
+    /// Brokers that send but receive nothing.
+    pub(super) deaf: BTreeSet<u32>,
+    /// Brokers that keep asking to leave the cluster.
+    leaving: BTreeSet<u32>,
     leaders: BTreeMap<u64, u32>,
     /// Every committed entry, with what became of it.
     committed: BTreeMap<u64, (u64, String)>,
@@ -83,13 +87,13 @@ fn storage(broker: u32) -> StorageId {
     StorageId(Uuid::from_u128(100 + u128::from(broker)))
 }
 
-fn register(broker: u32) -> Command {
+fn register(broker: u32, feature_level_max: u32) -> Command {
     Command::RegisterBroker(RegisterBroker {
         storage: storage(broker),
         incarnations: vec![IncarnationId(Uuid::from_u128(1))],
         node_name: format!("broker-{broker}"),
         version: String::new(),
-        feature_level_max: FEATURE_LEVEL,
+        feature_level_max,
         addresses: BTreeMap::new(),
         rack: String::new(),
         lost_writes: Default::default(),
@@ -105,13 +109,18 @@ pub(super) fn founded(disk: &SimDisk, cluster: u128) -> Quorum {
         first_storage: storage(1),
     };
     alone.propose(Command::FormCluster(form)).unwrap();
-    alone.propose(register(1)).unwrap();
+    alone.propose(register(1, FEATURE_LEVEL)).unwrap();
     Quorum::found(shared(), &mut alone, BrokerId(1)).unwrap()
 }
 
 impl Cluster {
     /// The first broker was alone; the others join.
     pub(super) fn new(seed: u64, brokers: u32) -> Cluster {
+        Cluster::with_followers_at(seed, brokers, FEATURE_LEVEL)
+    }
+
+    /// The brokers that join support no feature level above `level`.
+    pub(super) fn with_followers_at(seed: u64, brokers: u32, level: u32) -> Cluster {
         let node = |broker: u32| {
             let disk = SimDisk::new(seed * 10 + u64::from(broker));
             let quorum = match broker {
@@ -135,6 +144,8 @@ impl Cluster {
             sent: 0,
             cut: BTreeSet::new(),
             alone: BTreeSet::new(),
+            deaf: BTreeSet::new(),
+            leaving: BTreeSet::new(),
             leaders: BTreeMap::new(),
             committed: BTreeMap::new(),
             committed_at: BTreeMap::new(),
@@ -143,7 +154,7 @@ impl Cluster {
         };
         cluster.turn(1, Vec::new());
         for broker in 2..=brokers {
-            cluster.propose(1, &register(broker));
+            cluster.propose(1, &register(broker, level));
         }
         cluster
     }
@@ -201,6 +212,54 @@ impl Cluster {
         self.propose(broker, &Command::SetDuty { broker: id, duty });
     }
 
+    /// Like [`Cluster::leave`], repeated until a leader has committed it.
+    pub(super) fn keep_leaving(&mut self, broker: u32) {
+        self.leaving.insert(broker);
+    }
+
+    fn repeat_leaving(&mut self, via: u32) {
+        let Some(quorum) = &self.nodes[&via].quorum else {
+            return;
+        };
+        let known = self
+            .leaving
+            .iter()
+            .filter_map(|id| quorum.image().broker(BrokerId(*id)));
+        let staying = known.filter(|broker| broker.duty != Duty::Leaving);
+        if let Some(broker) = staying.map(|broker| broker.id).min() {
+            let duty = Duty::Leaving;
+            self.propose(via, &Command::SetDuty { broker, duty });
+        }
+    }
+
+    /// Calls [`Quorum::resign`] if the broker is up.
+    pub(super) fn resign(&mut self, broker: u32) -> bool {
+        let context = Context {
+            now_ms: self.now_ms,
+            random: 0,
+        };
+        let quorum = self.nodes.get_mut(&broker).unwrap().quorum.as_mut();
+        quorum.is_some_and(|quorum| quorum.resign(&context))
+    }
+
+    /// The leader of the newest term so far.
+    pub(super) fn last_leader(&self) -> u32 {
+        *self.leaders.last_key_value().unwrap().1
+    }
+
+    /// Makes a broker compact its log on a disk that fails, and returns the error of that turn.
+    pub(super) fn fail_compaction(&mut self, broker: u32) -> MetadataError {
+        let node = self.nodes.get_mut(&broker).unwrap();
+        node.disk.inject(Fault::once(SimOp::Rename));
+        let quorum = node.quorum.as_mut().unwrap();
+        quorum.log.compact_from(0);
+        let context = Context {
+            now_ms: self.now_ms,
+            random: 0,
+        };
+        quorum.turn(&context, []).unwrap_err()
+    }
+
     /// Whether `broker` is retired, as `by` knows it.
     pub(super) fn is_retired(&self, by: u32, broker: u32) -> bool {
         let image = self.nodes[&by].quorum.as_ref().unwrap().image();
@@ -252,6 +311,7 @@ impl Cluster {
             if self.below(5) == 0 {
                 let count = 1 + self.below(100) as u32;
                 self.propose(broker, &Command::from(AllocateProducerIds { count }));
+                self.repeat_leaving(broker);
             }
         }
     }
@@ -326,7 +386,8 @@ impl Cluster {
             }
             let is_cut = self.cut.contains(&(from, to))
                 || self.alone.contains(&from)
-                || self.alone.contains(&to);
+                || self.alone.contains(&to)
+                || self.deaf.contains(&to);
             let is_lost = self.strikes(faults.lost) || is_cut;
             if !is_lost {
                 let from = BrokerId(from);

@@ -1,0 +1,160 @@
+//! Changes of voters and of the leader, and fencing.
+
+use super::cluster::{Cluster, Faults};
+use super::seeds;
+use crate::ids::BrokerId;
+use crate::limits::{QUORUM_PATIENCE_MS_MIN, QUORUM_SESSION_MS, QUORUM_VOTER_REPLACE_MS};
+use crate::metadata::SAFETY_LEVEL;
+use crate::quorum::Voters;
+
+fn settled(seed: u64, brokers: u32) -> Cluster {
+    let mut cluster = Cluster::new(seed, brokers);
+    cluster.run(5_000, Faults::NONE);
+    cluster
+}
+
+fn voters(cluster: &Cluster, broker: u32) -> Vec<u32> {
+    let Voters { present, former } = cluster.status(broker).voters;
+    assert!(former.is_empty(), "the change is not finished");
+    present.iter().map(|id| id.0).collect()
+}
+
+/// Runs until `is_done` and returns the time taken.
+fn run_until(cluster: &mut Cluster, is_done: impl Fn(&Cluster) -> bool) -> u64 {
+    let start_ms = cluster.now_ms();
+    while !is_done(cluster) {
+        assert!(cluster.now_ms() < start_ms + 60_000, "timed out");
+        cluster.run(10, Faults::NONE);
+    }
+    cluster.now_ms() - start_ms
+}
+
+#[test]
+fn removed_voters_elect_a_leader_if_the_remaining_one_missed_their_removal() {
+    for seed in seeds() {
+        let mut cluster = settled(seed, 3);
+        cluster.leave(1);
+        run_until(&mut cluster, |it| it.status(1).voters.all().len() == 1);
+        let remaining = voters(&cluster, 1)[0];
+        cluster.cut_off(remaining, true);
+        cluster.run(3_000, Faults::NONE);
+        cluster.cut_off(remaining, false);
+        cluster.run(10_000, Faults::NONE);
+        let leader = cluster.status(remaining).leader;
+        assert_eq!(leader, Some(BrokerId(remaining)), "seed {seed}");
+        assert!(cluster.is_retired(remaining, 1), "seed {seed}");
+    }
+}
+
+#[test]
+fn voters_shrink_and_leaders_resign_under_random_faults() {
+    for seed in seeds() {
+        let brokers = 3 + (seed % 3) as u32;
+        let mut cluster = settled(seed, brokers);
+        let mut staying: Vec<u32> = (1..=brokers).collect();
+        while staying.len() > 2 {
+            cluster.run(3_000, Faults::ALL);
+            cluster.resign(cluster.last_leader());
+            cluster.run(2_000, Faults::ALL);
+            let leader = staying.iter().position(|id| *id == cluster.last_leader());
+            cluster.keep_leaving(staying.remove(leader.unwrap_or(0)));
+            cluster.run(5_000, Faults::ALL);
+        }
+        cluster.run(20_000, Faults::NONE);
+        let decided = cluster.decided();
+        cluster.run(2_000, Faults::NONE);
+        assert!(cluster.decided() > decided, "seed {seed}: no commits");
+        let leader = cluster.last_leader();
+        assert!(staying.contains(&leader), "seed {seed}");
+        for broker in staying {
+            assert_eq!(voters(&cluster, broker), [leader], "seed {seed}");
+            assert!(!cluster.is_fenced(leader, broker), "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn a_broker_that_receives_nothing_stays_fenced() {
+    for (role, deaf) in [("leader", 1), ("voter", 2), ("learner", 4)] {
+        let mut cluster = settled(2, 4);
+        assert_eq!(voters(&cluster, 1), [1, 2, 3]);
+        cluster.deaf.insert(deaf);
+        let fenced_ms = run_until(&mut cluster, |it| it.is_fenced(3, deaf));
+        assert!(fenced_ms < 3 * QUORUM_SESSION_MS, "{role}: {fenced_ms} ms");
+        assert_eq!(cluster.status(deaf).confirmed_ms, None, "{role}");
+        for _ in 0..200 {
+            cluster.run(100, Faults::NONE);
+            assert!(cluster.is_fenced(3, deaf), "{role}");
+        }
+        assert_eq!(cluster.status(deaf).leader, None, "{role}");
+        cluster.deaf.clear();
+        run_until(&mut cluster, |it| !it.is_fenced(3, deaf));
+    }
+}
+
+#[test]
+fn a_leader_that_resigns_or_leaves_is_succeeded_without_an_election_timeout() {
+    for is_leaving in [false, true] {
+        // The network delays one message in twenty for long, so the median counts.
+        let transfer = |seed| {
+            let mut cluster = settled(seed, 4);
+            if is_leaving {
+                cluster.leave(1);
+                run_until(&mut cluster, |it| !it.status(1).voters.has(BrokerId(1)));
+            } else {
+                assert!(cluster.resign(1));
+            }
+            run_until(&mut cluster, |it| it.last_leader() != 1)
+        };
+        let mut times_ms: Vec<u64> = (0..11).map(transfer).collect();
+        times_ms.sort_unstable();
+        assert!(times_ms[5] < QUORUM_PATIENCE_MS_MIN / 5, "{times_ms:?}");
+    }
+}
+
+#[test]
+fn a_transfer_ends_no_session() {
+    let mut cluster = settled(1, 4);
+    assert!(cluster.resign(1));
+    for _ in 0..100 {
+        cluster.run(10, Faults::NONE);
+        assert!((1..=4).all(|id| cluster.status(id).confirmed_ms.is_some()));
+    }
+    assert_ne!(cluster.last_leader(), 1);
+}
+
+#[test]
+fn leadership_is_not_transferred_to_an_older_version() {
+    let mut cluster = Cluster::with_followers_at(1, 3, SAFETY_LEVEL - 1);
+    cluster.run(5_000, Faults::NONE);
+    assert_eq!(voters(&cluster, 1), [1, 2, 3]);
+    assert!(!cluster.resign(1));
+    cluster.run(5_000, Faults::NONE);
+    assert_eq!(cluster.leaders(), 1);
+}
+
+#[test]
+fn a_learner_replaces_a_dead_voter() {
+    for (brokers, expected) in [(3, [1, 2, 3]), (4, [1, 3, 4])] {
+        let mut cluster = settled(1, brokers);
+        cluster.cut_off(2, true);
+        cluster.run(QUORUM_VOTER_REPLACE_MS - 1_000, Faults::NONE);
+        assert_eq!(voters(&cluster, 1), [1, 2, 3]);
+        cluster.run(4_000, Faults::NONE);
+        assert_eq!(voters(&cluster, 1), expected);
+        cluster.cut_off(2, false);
+        cluster.run(5_000, Faults::NONE);
+        assert_eq!(voters(&cluster, 2), expected);
+    }
+}
+
+#[test]
+fn voters_do_not_shrink_to_a_broker_that_is_down() {
+    let mut cluster = settled(1, 3);
+    cluster.cut_off(2, true);
+    cluster.run(2_000, Faults::NONE);
+    cluster.keep_leaving(1);
+    cluster.keep_leaving(3);
+    cluster.run(10_000, Faults::NONE);
+    assert!(cluster.status(cluster.last_leader()).leader.is_some());
+}

@@ -1,0 +1,91 @@
+//! Leadership transfer (section 3.10 of the Raft thesis): the leader stops accepting commands, waits until a voter has its
+//! whole log, and tells that voter to campaign at once.
+
+use super::message::Body;
+use super::stand::Campaign;
+use super::{Context, Quorum, Role};
+use crate::ids::BrokerId;
+use crate::limits::QUORUM_TRANSFER_MS;
+use crate::metadata::SAFETY_LEVEL;
+
+/// A transfer in progress.
+pub(super) struct Transfer {
+    to: BrokerId,
+    since_ms: u64,
+    is_sent: bool,
+}
+
+impl Quorum {
+    /// For a broker that is about to stop: from the next turn on it transfers any leadership that it has, and accepts no
+    /// transfer. Returns whether it leads now and has a successor.
+    pub fn resign(&mut self, context: &Context) -> bool {
+        self.is_resigning = true;
+        self.successor(context).is_some()
+    }
+
+    /// The responsive voter with the longest log. A fenced one may be stopping too, and an older version cannot decode
+    /// [`Body::TimeoutNow`].
+    fn successor(&self, context: &Context) -> Option<BrokerId> {
+        let Role::Leader(leading) = &self.role else {
+            return None;
+        };
+        let is_eligible = |id: &BrokerId| {
+            let broker = self.image.broker(*id);
+            broker.is_some_and(|it| !it.fenced && it.feature_level_max >= SAFETY_LEVEL)
+                && *id != self.own
+                && self.is_responsive(context, *id)
+        };
+        let failed = leading.failed_transfer.map(|(to, _)| to);
+        let has = |id| leading.followers.get(&id).map(|follower| follower.has);
+        let voters = self.log.voters().present.iter().copied();
+        voters
+            .filter(is_eligible)
+            .max_by_key(|id| (Some(*id) != failed, has(*id)))
+    }
+
+    /// Starts a transfer or times it out, and returns whether one is in progress. After a timeout the leader accepts commands
+    /// for as long again.
+    pub(super) fn keep_transferring(&mut self, context: &Context) -> bool {
+        let successor = self.successor(context);
+        let Role::Leader(leading) = &mut self.role else {
+            return false;
+        };
+        let now_ms = context.now_ms;
+        let has_elapsed = |since_ms: u64| now_ms.saturating_sub(since_ms) >= QUORUM_TRANSFER_MS;
+        if let Some(transfer) = leading.transfer.take_if(|it| has_elapsed(it.since_ms)) {
+            leading.failed_transfer = Some((transfer.to, now_ms));
+        }
+        let is_due = leading
+            .failed_transfer
+            .is_none_or(|(_, ms)| has_elapsed(ms));
+        if leading.transfer.is_none() && is_due {
+            leading.transfer = successor.map(|to| Transfer {
+                to,
+                since_ms: now_ms,
+                is_sent: false,
+            });
+        }
+        leading.transfer.is_some()
+    }
+
+    pub(super) fn send_timeout_now(&mut self, context: &Context) {
+        let Role::Leader(leading) = &mut self.role else {
+            return;
+        };
+        let Some(transfer) = leading.transfer.as_mut().filter(|it| !it.is_sent) else {
+            return;
+        };
+        let (to, last) = (transfer.to, self.log.last().index);
+        if leading.followers.get(&to).is_some_and(|it| it.has == last) {
+            transfer.is_sent = true;
+            self.send(context, to, self.ballot.term(), Body::TimeoutNow);
+        }
+    }
+
+    pub(super) fn receive_timeout_now(&mut self, context: &Context, from: BrokerId, term: u64) {
+        let is_current = term == self.ballot.term() && self.leader == Some(from);
+        if is_current && !self.is_resigning && self.log.voters().has(self.own) {
+            self.stand(context, Campaign::Transfer);
+        }
+    }
+}
