@@ -103,7 +103,7 @@ async fn a_leader_that_finds_damage_gives_way_and_is_rebuilt() {
         wait(broker, "t", is_back).await;
     }
     assert_eq!(fs::read(&path).unwrap(), sound);
-    assert_eq!(brokers[leader].broker.image().feature_level(), REPAIR_LEVEL);
+    assert!(brokers[leader].broker.image().feature_level() >= REPAIR_LEVEL);
     assert!(has(&brokers[leader], FindingReason::ReplicaRebuilt));
     assert!(!has(&brokers[leader], FindingReason::DataLoss));
     assert_eq!(brokers[leader].values("t", 0).await, VALUES);

@@ -20,6 +20,8 @@ pub(super) struct Leading {
     pub(super) followers: BTreeMap<BrokerId, Follower>,
     /// When the metadata was last asked to fence a broker, or to retire it.
     pub(super) judged_ms: BTreeMap<BrokerId, u64>,
+    /// Time of the last proposal to raise the feature level.
+    pub(super) raise_proposed_ms: Option<u64>,
     pub(super) transfer: Option<Transfer>,
     /// The target of the last transfer that timed out, and the time of the timeout.
     pub(super) failed_transfer: Option<(BrokerId, u64)>,
@@ -47,6 +49,7 @@ impl Quorum {
             begun: begun.index,
             followers: BTreeMap::new(),
             judged_ms: BTreeMap::new(),
+            raise_proposed_ms: None,
             transfer: None,
             failed_transfer: None,
         });

@@ -8,7 +8,7 @@ use crate::ids::BrokerId;
 use crate::limits::{
     QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN, QUORUM_SESSION_MS, QUORUM_VOTER_REPLACE_MS,
 };
-use crate::metadata::{Broker, Command, Duty, EncodedCommand};
+use crate::metadata::{Broker, Command, Duty, EncodedCommand, SAFETY_LEVEL};
 
 impl Quorum {
     /// When this broker sent the last message that the quorum has surely got: the leader goes by a majority, the others by
@@ -72,6 +72,27 @@ impl Quorum {
             self.log.push(self.ballot.term(), Payload::Voters(voters));
         }
         self.judge_brokers(context);
+        self.raise_to_safety_level(context);
+    }
+
+    /// No request needs [`SAFETY_LEVEL`], so the leader raises it once every broker of several supports it.
+    fn raise_to_safety_level(&mut self, context: &Context) {
+        let Role::Leader(leading) = &mut self.role else {
+            return;
+        };
+        let (image, level) = (&self.image, SAFETY_LEVEL);
+        let has_expired = |ms: u64| context.now_ms.saturating_sub(ms) >= QUORUM_SESSION_MS;
+        let is_due = image.feature_level() < level
+            && leading.raise_proposed_ms.is_none_or(has_expired)
+            && image.brokers().count() > 1
+            && image.brokers().all(|it| it.feature_level_max >= level);
+        if is_due {
+            leading.raise_proposed_ms = Some(context.now_ms);
+            let command = Command::RaiseFeatureLevel { level };
+            let command = EncodedCommand::of(&command, image).expect("it has bounds");
+            self.log
+                .push(self.ballot.term(), Payload::Command(command.into()));
+        }
     }
 
     /// Has brokers fenced that were not heard for a session, and retired that have left.

@@ -206,6 +206,16 @@ impl Cluster {
         image.broker(BrokerId(broker)).unwrap().fenced
     }
 
+    pub(super) fn feature_level(&self, by: u32) -> u32 {
+        let quorum = self.nodes[&by].quorum.as_ref();
+        quorum.expect("it is up").image().feature_level()
+    }
+
+    /// Registers a broker again, with support for every feature level.
+    pub(super) fn upgrade(&mut self, broker: u32) {
+        self.propose(self.last_leader(), &register(broker, FEATURE_LEVEL));
+    }
+
     /// Has a broker leave, as it says itself.
     pub(super) fn leave(&mut self, broker: u32) {
         let (id, duty) = (BrokerId(broker), Duty::Leaving);

@@ -134,6 +134,20 @@ fn leadership_is_not_transferred_to_an_older_version() {
 }
 
 #[test]
+fn the_leader_raises_the_feature_level_once_every_broker_of_several_supports_it() {
+    assert!(settled(1, 1).feature_level(1) < SAFETY_LEVEL);
+    let mut cluster = Cluster::with_followers_at(1, 3, SAFETY_LEVEL - 1);
+    for broker in [2, 3] {
+        cluster.run(5_000, Faults::NONE);
+        assert!(cluster.feature_level(1) < SAFETY_LEVEL);
+        cluster.upgrade(broker);
+    }
+    run_until(&mut cluster, |it| {
+        (1..=3).all(|id| it.feature_level(id) == SAFETY_LEVEL)
+    });
+}
+
+#[test]
 fn a_learner_replaces_a_dead_voter() {
     for (brokers, expected) in [(3, [1, 2, 3]), (4, [1, 3, 4])] {
         let mut cluster = settled(1, brokers);
