@@ -157,5 +157,5 @@ pub mod types {
         GetGroupResponse, Group, GroupKind, GroupMember, GroupOffset, GroupPartition, GroupState,
         ResetOffset, TopicPartitions,
     };
-    pub use headwater_proto::v1::{ListPartitionsResponse, UnansweredBroker};
+    pub use headwater_proto::v1::{ListPartitionsResponse, UnansweredBroker, VoterProgress};
 }

@@ -5,7 +5,6 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use futures::Stream;
-use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Duty, Image};
 use headwater_core::placement::Operation;
 use headwater_proto::v1;
@@ -190,14 +189,8 @@ impl ClusterService for Service {
         request: Request<v1::GetQuorumRequest>,
     ) -> Result<Response<v1::GetQuorumResponse>, Status> {
         self.authorize_cluster(&request)?;
-        let quorum = self.broker.metadata.quorum();
-        let ids = |brokers: BTreeSet<BrokerId>| brokers.iter().map(|id| id.0 as i32).collect();
-        Ok(Response::new(v1::GetQuorumResponse {
-            leader: quorum.leader.map_or(-1, |leader| leader.0 as i32),
-            term: quorum.term as i64,
-            voters: ids(quorum.voters.present),
-            former_voters: ids(quorum.voters.former),
-        }))
+        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        Ok(Response::new(self.quorum_status(&principal, timeout).await))
     }
 }
 

@@ -23,6 +23,7 @@ mod origin;
 mod peer;
 mod producer;
 mod quorum;
+mod quorum_status;
 pub(crate) mod server;
 mod status;
 mod stream;

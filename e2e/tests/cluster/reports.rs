@@ -48,7 +48,15 @@ fn one_broker_reports_on_all_and_names_those_that_are_down() {
         assert!(shows("tier status", partition));
     }
 
+    assert!(shows("quorum status", "2 of 3"));
+    let quorum = headwater(&brokers[1].endpoint(), &["quorum", "status", "-o", "json"]);
+    let quorum: serde_json::Value = serde_json::from_slice(&quorum.stdout).unwrap();
+    assert_eq!(quorum["view_of"], quorum["leader"], "{quorum}");
+    let third = &quorum["progress"][2];
+    assert!(third["last_contact_ms"].is_u64() && third["lag_entries"].is_u64());
+
     brokers[2].kill();
+    assert!(shows("quorum status", "broker 3 did not answer"));
     assert!(!shows("cluster health", "NO_LEADER"));
     shows("cluster health", "broker 3 did not answer");
     shows("topic describe t -o json", "\"high_watermark\": null");
@@ -58,4 +66,6 @@ fn one_broker_reports_on_all_and_names_those_that_are_down() {
     brokers[1].kill();
     assert!(!shows("tier verify", "partitions not checked: 3"));
     shows("topic list", "without contact to the quorum");
+    shows("quorum status", "without contact to the quorum");
+    shows("quorum status", "    2              ?     ?");
 }

@@ -510,7 +510,7 @@ pub struct Finding {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetQuorumRequest {}
 /// Who decides on the metadata.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetQuorumResponse {
     /// Id of the broker that leads; -1 if none is known.
     #[prost(int32, tag = "1")]
@@ -524,6 +524,31 @@ pub struct GetQuorumResponse {
     /// Ids of those that decided before, while that changes: more than half of them are needed as well.
     #[prost(int32, repeated, tag = "4")]
     pub former_voters: ::prost::alloc::vec::Vec<i32>,
+    /// Id of the broker whose view this is: the leader, if it answered. Absent from older versions.
+    #[prost(int32, optional, tag = "5")]
+    pub view_of: ::core::option::Option<i32>,
+    /// False if that broker has lost contact with the quorum. Absent from older versions.
+    #[prost(bool, optional, tag = "6")]
+    pub in_quorum: ::core::option::Option<bool>,
+    /// One entry per present or former voter in the leader's view, otherwise empty.
+    #[prost(message, repeated, tag = "7")]
+    pub progress: ::prost::alloc::vec::Vec<VoterProgress>,
+    /// Brokers whose view is missing.
+    #[prost(message, repeated, tag = "8")]
+    pub unanswered: ::prost::alloc::vec::Vec<UnansweredBroker>,
+}
+/// A voter as the quorum's leader sees it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct VoterProgress {
+    /// Id of the voter.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// Milliseconds since its last response; absent if the leader has had none.
+    #[prost(int64, optional, tag = "2")]
+    pub last_contact_ms: ::core::option::Option<i64>,
+    /// Committed metadata entries that it lacks; absent if unknown.
+    #[prost(int64, optional, tag = "3")]
+    pub lag_entries: ::core::option::Option<i64>,
 }
 /// What a change moves.
 #[derive(Clone, PartialEq, ::prost::Message)]

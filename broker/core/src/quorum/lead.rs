@@ -40,7 +40,34 @@ pub(super) struct Follower {
     installing_since_ms: Option<u64>,
 }
 
+/// A voter as the leader sees it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Progress {
+    /// Arrival of its last response, by the leader's monotonic clock in milliseconds.
+    pub responded_ms: Option<u64>,
+    /// Committed entries that it lacks; `None` until it has acknowledged an entry to this leader.
+    pub lag: Option<u64>,
+}
+
 impl Quorum {
+    pub(super) fn progress(&self, context: &Context) -> BTreeMap<BrokerId, Progress> {
+        let Role::Leader(leading) = &self.role else {
+            return BTreeMap::new();
+        };
+        let progress = |id: BrokerId| {
+            let (responded_ms, has) = match id == self.own {
+                true => (Some(context.now_ms), Some(self.committed)),
+                false => {
+                    let has = leading.followers.get(&id).map(|follower| follower.has);
+                    (self.responded_ms(id), has.filter(|has| *has > 0))
+                }
+            };
+            let lag = has.map(|has| self.committed.saturating_sub(has));
+            (id, Progress { responded_ms, lag })
+        };
+        self.log.voters().all().into_iter().map(progress).collect()
+    }
+
     pub(super) fn lead(&mut self, context: &Context) {
         let begun = self.log.push(self.ballot.term(), Payload::Begin);
         self.leader = Some(self.own);

@@ -46,6 +46,7 @@ use self::contact::Contact;
 pub use self::entry::Position;
 use self::entry::{Payload, unread};
 use self::lead::Leading;
+pub use self::lead::Progress;
 use self::log::Log;
 use self::message::Body;
 pub use self::message::Message;
@@ -135,6 +136,8 @@ pub struct Status {
     pub confirmed_ms: Option<u64>,
     /// The image holds all that was committed before this time, by this broker's monotonic clock in milliseconds.
     pub informed_ms: Option<u64>,
+    /// Every present or former voter. Empty unless this broker leads.
+    pub progress: BTreeMap<BrokerId, Progress>,
 }
 
 /// One broker's part in the quorum.
@@ -257,6 +260,7 @@ impl Quorum {
             applied: self.applied,
             confirmed_ms: self.session_ms(context),
             informed_ms: self.informed_ms(context),
+            progress: self.progress(context),
         }
     }
 

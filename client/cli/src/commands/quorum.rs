@@ -1,11 +1,17 @@
 //! `headwater quorum`.
 
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use headwater_client::types::GetQuorumResponse;
 use serde::Serialize;
 
 use super::operation::{show_brokers, show_leader};
+use crate::coverage::show_known;
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, facts, print};
+use crate::output::{Answer, OutputArgs, columns, facts};
 use crate::session::Session;
+use crate::units::{show_count, show_duration};
 
 /// Show the metadata quorum
 #[derive(Debug, clap::Subcommand)]
@@ -28,18 +34,16 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
 
 async fn status(args: OutputArgs, session: &Session) -> Outcome {
     let doing = "ask the quorum";
-    let (admin, _) = session.admin(doing).await?;
+    let (admin, _, mut coverage) = session.reporter(doing).await?;
     let quorum = admin.quorum().await;
     let quorum = quorum.map_err(|error| Failure::from_client(doing, &error))?;
-    print(
-        args.output,
-        &QuorumView {
-            leader: quorum.leader,
-            term: quorum.term,
-            voters: quorum.voters,
-            former_voters: quorum.former_voters,
-        },
-    )
+    // A broker without contact to the leader may still get a current view from a peer.
+    if let Some(in_quorum) = quorum.in_quorum {
+        coverage.stale = !in_quorum;
+    }
+    let view = QuorumView::new(&quorum, coverage.answered_by);
+    let coverage = coverage.without(quorum.unanswered);
+    coverage.print(session, args.output, &view)
 }
 
 #[derive(Serialize)]
@@ -49,6 +53,37 @@ struct QuorumView {
     voters: Vec<i32>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_voters: Vec<i32>,
+    view_of: i32,
+    progress: Vec<VoterView>,
+}
+
+#[derive(Serialize)]
+struct VoterView {
+    broker_id: i32,
+    last_contact_ms: Option<i64>,
+    lag_entries: Option<i64>,
+}
+
+impl QuorumView {
+    fn new(quorum: &GetQuorumResponse, answered_by: i32) -> QuorumView {
+        let voter = |broker_id: i32| {
+            let known = quorum.progress.iter().find(|it| it.broker_id == broker_id);
+            VoterView {
+                broker_id,
+                last_contact_ms: known.and_then(|it| it.last_contact_ms),
+                lag_entries: known.and_then(|it| it.lag_entries),
+            }
+        };
+        let all: BTreeSet<&i32> = quorum.voters.iter().chain(&quorum.former_voters).collect();
+        QuorumView {
+            leader: quorum.leader,
+            term: quorum.term,
+            voters: quorum.voters.clone(),
+            former_voters: quorum.former_voters.clone(),
+            view_of: quorum.view_of.unwrap_or(answered_by),
+            progress: all.into_iter().copied().map(voter).collect(),
+        }
+    }
 }
 
 impl Answer for QuorumView {
@@ -63,7 +98,18 @@ impl Answer for QuorumView {
         if !self.former_voters.is_empty() {
             lines.push(("until now", show_brokers(&self.former_voters)));
         }
-        facts(&lines)
+        lines.push(("view of", format!("broker {}", self.view_of)));
+        let row = |voter: &VoterView| {
+            let ago = |ms| show_duration(Duration::from_millis(ms));
+            vec![
+                voter.broker_id.to_string(),
+                show_known(voter.last_contact_ms, ago),
+                show_known(voter.lag_entries, show_count),
+            ]
+        };
+        let header = ["voter", "last contact", "lag"];
+        let voters = columns(&header, &[0, 1, 2], self.progress.iter().map(row));
+        format!("{}\n\n{voters}", facts(&lines))
     }
 
     fn names(&self) -> Vec<String> {

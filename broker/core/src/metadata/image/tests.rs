@@ -480,3 +480,13 @@ fn a_topic_that_is_created_again_begins_above_the_leaderships_of_the_old_one() {
     let (_, new) = epochs(&image);
     assert!(new[0] > old[0], "{new:?} {old:?}");
 }
+
+impl Image {
+    /// The empty image of a version that supports no level above `feature_level`.
+    pub(crate) fn empty_at(feature_level: u32) -> Image {
+        Image {
+            feature_level,
+            ..Image::default()
+        }
+    }
+}

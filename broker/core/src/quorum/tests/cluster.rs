@@ -102,8 +102,12 @@ fn register(broker: u32, feature_level_max: u32) -> Command {
 
 /// A broker that was alone, with metadata.
 pub(super) fn founded(disk: &SimDisk, cluster: u128) -> Quorum {
+    founded_at(disk, cluster, FEATURE_LEVEL)
+}
+
+fn founded_at(disk: &SimDisk, cluster: u128, level: u32) -> Quorum {
     let shared = || Arc::new(disk.clone());
-    let mut alone = LocalBackend::open(shared()).unwrap();
+    let mut alone = LocalBackend::create_with(shared(), Image::empty_at(level)).unwrap();
     let form = FormCluster {
         cluster: ClusterId(Uuid::from_u128(cluster)),
         first_storage: storage(1),
@@ -119,12 +123,12 @@ impl Cluster {
         Cluster::with_followers_at(seed, brokers, FEATURE_LEVEL)
     }
 
-    /// The brokers that join support no feature level above `level`.
+    /// The cluster is at feature level `level`, and the brokers that join support no higher one.
     pub(super) fn with_followers_at(seed: u64, brokers: u32, level: u32) -> Cluster {
         let node = |broker: u32| {
             let disk = SimDisk::new(seed * 10 + u64::from(broker));
             let quorum = match broker {
-                1 => founded(&disk, 1),
+                1 => founded_at(&disk, 1, level),
                 _ => Quorum::join(Arc::new(disk.clone()), BrokerId(broker)).unwrap(),
             };
             let applied = quorum.applied;
@@ -213,7 +217,12 @@ impl Cluster {
 
     /// Registers a broker again, with support for every feature level.
     pub(super) fn upgrade(&mut self, broker: u32) {
-        self.propose(self.last_leader(), &register(broker, FEATURE_LEVEL));
+        let mut command = register(broker, FEATURE_LEVEL);
+        if let Command::RegisterBroker(register) = &mut command {
+            let restarted = IncarnationId(Uuid::from_u128(2));
+            register.incarnations.push(restarted);
+        }
+        self.propose(self.last_leader(), &command);
     }
 
     /// Has a broker leave, as it says itself.

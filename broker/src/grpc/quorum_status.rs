@@ -1,0 +1,117 @@
+//! Reports the quorum as the best informed broker sees it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use headwater_core::ids::BrokerId;
+use headwater_core::quorum::Progress;
+use headwater_proto::v1;
+use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
+
+use super::Service;
+use super::fan_out::Responses;
+use crate::auth::Principal;
+
+impl Service {
+    pub(super) async fn quorum_status(
+        &self,
+        principal: &Principal,
+        timeout: Duration,
+    ) -> v1::GetQuorumResponse {
+        if principal.is_direct() {
+            return self.own_quorum_view();
+        }
+        let call = |channel, request| async move {
+            ClusterServiceClient::new(channel).get_quorum(request).await
+        };
+        let (others, request) = (self.other_brokers(), v1::GetQuorumRequest {});
+        let responses = self.fan_out(others, timeout, request, call).await;
+        best_view(self.own_quorum_view(), responses)
+    }
+
+    fn own_quorum_view(&self) -> v1::GetQuorumResponse {
+        let quorum = self.broker.metadata.quorum();
+        let own = self.broker.identity.broker_id;
+        let now_ms = self.broker.clock.now().monotonic_ms;
+        let ids = |brokers: BTreeSet<BrokerId>| brokers.iter().map(|id| id.0 as i32).collect();
+        let to_wire = |(id, progress): (BrokerId, Progress)| v1::VoterProgress {
+            broker_id: id.0 as i32,
+            last_contact_ms: progress
+                .responded_ms
+                .map(|ms| now_ms.saturating_sub(ms) as i64),
+            lag_entries: progress.lag.map(|lag| lag as i64),
+        };
+        let mut progress = quorum.progress;
+        // A broker that is alone has no quorum to ask.
+        if quorum.leader == Some(own) {
+            progress.entry(own).or_insert(Progress {
+                responded_ms: Some(now_ms),
+                lag: Some(0),
+            });
+        }
+        v1::GetQuorumResponse {
+            leader: quorum.leader.map_or(-1, |leader| leader.0 as i32),
+            term: quorum.term as i64,
+            voters: ids(quorum.voters.present),
+            former_voters: ids(quorum.voters.former),
+            view_of: Some(own.0 as i32),
+            in_quorum: Some(self.broker.in_quorum()),
+            progress: progress.into_iter().map(to_wire).collect(),
+            unanswered: Vec::new(),
+        }
+    }
+}
+
+/// Prefers contact with the quorum, then the higher term, then the leader, then this broker.
+fn best_view(
+    own: v1::GetQuorumResponse,
+    responses: Responses<v1::GetQuorumResponse>,
+) -> v1::GetQuorumResponse {
+    let rank = |view: &v1::GetQuorumResponse| {
+        let is_leader = view.view_of == Some(view.leader);
+        (view.in_quorum, view.term, is_leader)
+    };
+    let mut best = own;
+    for (id, mut view) in responses.answered {
+        // Older versions set neither field.
+        view.view_of = Some(id.0 as i32);
+        view.in_quorum.get_or_insert(view.leader >= 0);
+        if rank(&view) > rank(&best) {
+            best = view;
+        }
+    }
+    best.unanswered = responses.unanswered;
+    best
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn view(leader: i32, term: i64, in_quorum: Option<bool>) -> v1::GetQuorumResponse {
+        v1::GetQuorumResponse {
+            leader,
+            term,
+            view_of: Some(1),
+            in_quorum,
+            ..Default::default()
+        }
+    }
+
+    #[test]
+    fn a_stale_view_yields_to_the_current_leaders() {
+        let (yes, no) = (Some(true), Some(false));
+        for (own, second, third, expected) in [
+            (view(-1, 9, no), view(3, 5, yes), view(3, 5, yes), 3),
+            (view(1, 4, yes), view(3, 5, yes), view(-1, 4, no), 2),
+            (view(-1, 4, no), view(2, 5, None), view(2, 5, yes), 2),
+            (view(-1, 4, no), view(-1, 4, None), view(-1, 4, no), 1),
+        ] {
+            let responses = Responses {
+                answered: vec![(BrokerId(2), second), (BrokerId(3), third)],
+                unanswered: Vec::new(),
+            };
+            assert_eq!(best_view(own, responses).view_of, Some(expected));
+        }
+    }
+}
