@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use headwater_broker::findings::{Finding, FindingReason};
 use headwater_core::ids::{BrokerId, IncarnationId, StorageId};
-use headwater_core::metadata::{Command, Identity, Partition};
+use headwater_core::metadata::{Command, Identity, Partition, SAFETY_LEVEL};
 use headwater_log::OsDisk;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use uuid::Uuid;
@@ -213,6 +213,12 @@ async fn a_killed_cluster_of_level_5_comes_back_with_its_racks() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_killed_cluster_of_level_6_brings_its_offline_replica_back() {
     comes_back("data-0.1-level-6").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_killed_cluster_of_level_7_comes_back_after_a_move_and_a_drain() {
+    let image = comes_back("data-0.1-level-7").await[0].broker.image();
+    assert!(image.feature_level() >= SAFETY_LEVEL);
 }
 
 /// Starts the three brokers of a fixture, and reads their records and their group.
