@@ -88,6 +88,10 @@ impl Metadata {
                     }
                     tracing::info!(reason = %error, "waits for the other brokers");
                 }
+                // A removed voter campaigns after a restart, so the leader finds it and answers its registration.
+                Err(BrokerError::Metadata(refused @ Refused::BrokerRetired { .. })) => {
+                    return Err(Retired(refused.to_string()).into());
+                }
                 decided => return Ok(decided?),
             }
         }
