@@ -35,6 +35,7 @@ pub use verify::{Verified, VerifyEvent};
 use crate::auth::{Action, Authorizer, Principal, Resource};
 use crate::clock::Clock;
 use crate::config::Settings;
+use crate::contact::Contact;
 use crate::error::BrokerError;
 use crate::findings::Findings;
 use crate::forward::Forwarding;
@@ -106,6 +107,7 @@ pub struct Shared {
     searching: Arc<Mutex<()>>,
     opening: fetch::Openings,
     tails: TailCache,
+    pub(crate) contact: watch::Sender<Contact>,
     next_stream: AtomicU64,
     next_partition: AtomicU64,
 }

@@ -11,6 +11,7 @@ pub mod args;
 pub mod auth;
 pub mod clock;
 pub mod config;
+pub mod contact;
 #[cfg(test)]
 mod documentation;
 pub mod error;

@@ -403,6 +403,13 @@ pub const PEER_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
 /// See [`PEER_KEEPALIVE_INTERVAL`].
 pub const PEER_KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Pause between two checks of this broker's contact with the quorum.
+pub const CONTACT_POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// A voter that does not respond within this time counts as silent.
+pub const CONTACT_PROBE_TIMEOUT: Duration = PEER_CONNECT_TIMEOUT;
+/// An isolated broker closes a Kafka connection that has fetched no records for this long: time to bootstrap from it.
+pub const KAFKA_ISOLATED_IDLE_MAX: Duration = Duration::from_secs(2);
+
 /// Files of deleted topics that are unlinked between two commands of the metadata.
 pub const TRASH_FILES_PER_STEP: usize = 64;
 

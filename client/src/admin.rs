@@ -169,13 +169,16 @@ impl Admin {
 
     /// Who leads what, for these topics or (empty) for all.
     pub async fn metadata(&self, topics: &[&str]) -> Result<Metadata, Error> {
-        let metadata = self.metadata_of_any(topics).await?;
+        let (mut metadata, quorum_lost) = self.metadata_of_any(topics).await?;
+        if quorum_lost && self.leave_isolated_broker().await {
+            (metadata, _) = self.metadata_of_any(topics).await?;
+        }
         self.brokers.learn(&metadata.brokers);
         Ok(metadata)
     }
 
     /// Asks the first connection, and other brokers too if it is slow or broken.
-    async fn metadata_of_any(&self, topics: &[&str]) -> Result<Metadata, Error> {
+    async fn metadata_of_any(&self, topics: &[&str]) -> Result<(Metadata, bool), Error> {
         let others = self.brokers.others();
         let elsewhere = async {
             sleep(limits::BROKER_SILENCE).await;
@@ -192,21 +195,27 @@ impl Admin {
                     .await
                     .or(Err(error))
             }
-            answer => answer.inspect(|metadata| self.brokers.learn_id(&metadata.cluster_id)),
+            answer => answer.inspect(|(metadata, _)| self.brokers.learn_id(&metadata.cluster_id)),
         }
     }
 
     /// Asks more and more of these brokers until one answers. Behind a forwarded port, their addresses may lead to
     /// another cluster.
-    async fn metadata_of_others(&self, others: &[Transport], topics: &[&str]) -> Metadata {
+    async fn metadata_of_others(&self, others: &[Transport], topics: &[&str]) -> (Metadata, bool) {
         let mut questions = Vec::new();
         for (turn, transport) in (0..).zip(others) {
             questions.push(Box::pin(async move {
                 sleep(limits::LEADER_PAUSE * turn).await;
                 loop {
                     match metadata_by(transport, topics).await {
-                        Ok(metadata) if self.brokers.has_id(&metadata.cluster_id) => {
-                            return metadata;
+                        Ok((metadata, quorum_lost))
+                            if self.brokers.has_id(&metadata.cluster_id) =>
+                        {
+                            // A broker with the quorum gets time to respond first.
+                            if quorum_lost {
+                                sleep(limits::BROKER_SILENCE).await;
+                            }
+                            return (metadata, quorum_lost);
                         }
                         _ => sleep(limits::BROKER_SILENCE).await,
                     }
@@ -287,12 +296,15 @@ impl Admin {
     }
 }
 
-async fn metadata_by(transport: &Transport, topics: &[&str]) -> Result<Metadata, Error> {
+/// The metadata, and whether its broker has lost the quorum.
+async fn metadata_by(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
     let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
     let request = transport.unary(v1::GetMetadataRequest { topics });
     let answer = transport.cluster_service().get_metadata(request).await;
     let answer = answer.map_err(|status| transport.error(status))?;
-    present(answer.into_inner().metadata, "GetMetadataResponse.metadata")
+    let answer = answer.into_inner();
+    let metadata = present(answer.metadata, "GetMetadataResponse.metadata")?;
+    Ok((metadata, answer.quorum_lost))
 }
 
 /// A message that the contract promises.

@@ -29,6 +29,8 @@ struct State {
     learned: Vec<String>,
     /// The one that the connection leads to, or led to when it broke.
     taken: Option<String>,
+    /// Tried first by the next connection.
+    preferred: Option<String>,
 }
 
 impl Ways {
@@ -56,6 +58,13 @@ impl Ways {
         self.state.lock().learned = brokers.filter(is_new).collect();
     }
 
+    /// Makes the next connection try this address first.
+    pub(crate) fn prefer(&self, address: &str) {
+        let mut state = self.state.lock();
+        state.preferred = Some(address.to_owned());
+        state.taken = None;
+    }
+
     /// For people: where the connection leads, or may lead.
     pub(crate) fn describe(&self) -> String {
         let taken = self.state.lock().taken.clone();
@@ -66,7 +75,7 @@ impl Ways {
     fn in_order(&self) -> Vec<String> {
         let state = self.state.lock();
         let (before, behind) = self.given.split_at(state.next);
-        [behind, before, &state.learned].concat()
+        [state.preferred.as_slice(), behind, before, &state.learned].concat()
     }
 
     fn take(&self, address: String) {
@@ -74,6 +83,7 @@ impl Ways {
         if let Some(index) = self.given.iter().position(|given| *given == address) {
             state.next = (index + 1) % self.given.len();
         }
+        state.preferred = None;
         state.taken = Some(address);
     }
 

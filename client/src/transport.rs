@@ -12,6 +12,7 @@ use headwater_proto::v1::tier_service_client::TierServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use http::Uri;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use prost::Message;
 use tokio::net::TcpStream;
 use tonic::metadata::{Ascii, MetadataValue};
@@ -32,7 +33,9 @@ pub(crate) type Identified = InterceptedService<Channel, Identify>;
 /// One connection, which comes about with the first call and again after it broke.
 #[derive(Clone, Debug)]
 pub(crate) struct Transport {
-    channel: Channel,
+    /// Shared by clones, so that a redirect moves them all.
+    channel: Arc<Mutex<Channel>>,
+    endpoint: Arc<Endpoint>,
     identify: Identify,
     ways: Arc<Ways>,
     request_timeout: Duration,
@@ -45,7 +48,7 @@ impl Transport {
         let ways = Ways::new(config.addresses()?);
         let endpoint = endpoint(config, window_bytes, &ways)?;
         let channel = endpoint.connect_with_connector_lazy(connector(&ways, config));
-        Transport::new(config, channel, ways)
+        Transport::new(config, endpoint, channel, ways)
     }
 
     /// A connection that is there.
@@ -60,10 +63,15 @@ impl Transport {
             endpoint: ways.describe(),
             cause: crate::status::innermost(&error),
         })?;
-        Transport::new(config, channel, ways)
+        Transport::new(config, endpoint, channel, ways)
     }
 
-    fn new(config: &ClientConfig, channel: Channel, ways: Arc<Ways>) -> Result<Transport, Error> {
+    fn new(
+        config: &ClientConfig,
+        endpoint: Endpoint,
+        channel: Channel,
+        ways: Arc<Ways>,
+    ) -> Result<Transport, Error> {
         let identify = Identify {
             client_id: config.client_id.parse().map_err(|_| {
                 Error::invalid_config("the client id may only hold visible ASCII characters")
@@ -71,7 +79,8 @@ impl Transport {
             is_direct: true,
         };
         Ok(Transport {
-            channel,
+            channel: Arc::new(Mutex::new(channel)),
+            endpoint: Arc::new(endpoint),
             identify,
             ways,
             request_timeout: config.request_timeout,
@@ -98,7 +107,14 @@ impl Transport {
     }
 
     fn service(&self) -> Identified {
-        InterceptedService::new(self.channel.clone(), self.identify.clone())
+        InterceptedService::new(self.channel.lock().clone(), self.identify.clone())
+    }
+
+    /// Sends later calls over a new connection, which tries `address` first. Open streams stay on the old one.
+    pub(crate) fn redirect(&self, config: &ClientConfig, address: &str) {
+        self.ways.prefer(address);
+        let connector = connector(&self.ways, config);
+        *self.channel.lock() = self.endpoint.connect_with_connector_lazy(connector);
     }
 
     /// Whether it leads to the broker at this address.

@@ -62,7 +62,10 @@ impl ClusterService for Service {
         let principal = self.principal(&request);
         let topics = request.into_inner().topics;
         let metadata = Some(metadata(&self.broker, &principal, &topics)?);
-        Ok(Response::new(v1::GetMetadataResponse { metadata }))
+        Ok(Response::new(v1::GetMetadataResponse {
+            metadata,
+            quorum_lost: self.broker.has_lost_quorum(),
+        }))
     }
 
     type WatchMetadataStream =

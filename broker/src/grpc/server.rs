@@ -14,6 +14,7 @@ use tonic::transport::Server;
 use super::Service;
 use super::direct::Direct;
 use super::limit::AnswerLayer;
+use crate::contact::Contact;
 use crate::facade::Broker;
 use crate::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_CONNECTION_WINDOW_BYTES_MIN, HTTP2_FRAME_BYTES,
@@ -55,13 +56,21 @@ pub(crate) async fn serve(
             .set_service_status(name, tonic_health::ServingStatus::Serving)
             .await;
     }
-    let mut draining = broker.draining();
+    let (mut draining, mut contact) = (broker.draining(), broker.contact());
     tokio::spawn(async move {
-        if draining.wait_for(|draining| *draining).await.is_ok() {
+        loop {
+            let is_isolated = *contact.borrow_and_update() == Contact::Isolated;
+            let status = match *draining.borrow_and_update() || is_isolated {
+                true => tonic_health::ServingStatus::NotServing,
+                false => tonic_health::ServingStatus::Serving,
+            };
             for name in SERVING {
-                health_reporter
-                    .set_service_status(name, tonic_health::ServingStatus::NotServing)
-                    .await;
+                health_reporter.set_service_status(name, status).await;
+            }
+            tokio::select! {
+                Ok(()) = draining.changed() => {}
+                Ok(()) = contact.changed() => {}
+                else => return,
             }
         }
     });

@@ -255,6 +255,7 @@ impl Subscription {
     fn places(&self) -> v1::SubscribeHeartbeat {
         v1::SubscribeHeartbeat {
             partitions: self.cursors.iter().map(Cursor::place).collect(),
+            quorum_lost: self.broker.has_lost_quorum(),
         }
     }
 }

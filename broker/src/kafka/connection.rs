@@ -14,17 +14,18 @@ use headwater_kafka::{
 };
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
+use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
 use tokio::time::timeout;
 
 use super::address::Address;
 use super::answer::{Answer, Pending, Reply};
 use super::{Caller, produce, request};
 use crate::auth::Principal;
+use crate::contact::Contact;
 use crate::facade::Broker;
 use crate::limits::{
-    KAFKA_ANSWERS_WAITING_MAX, KAFKA_FREE_BYTES, KAFKA_IDLE_MAX, KAFKA_PRODUCE_BYTES_MAX,
-    KAFKA_STALL_MAX,
+    KAFKA_ANSWERS_WAITING_MAX, KAFKA_FREE_BYTES, KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX,
+    KAFKA_PRODUCE_BYTES_MAX, KAFKA_STALL_MAX,
 };
 use crate::net::Connection;
 use crate::peers::KAFKA_LISTENER;
@@ -71,6 +72,7 @@ pub(super) async fn serve(broker: Arc<Broker>, mut connection: Connection) {
         client,
         cutoff: cutoff.clone(),
         pipelines: Arc::default(),
+        fetched: Notify::new(),
         broker,
     };
     let (read, write) = connection.split();
@@ -79,12 +81,26 @@ pub(super) async fn serve(broker: Arc<Broker>, mut connection: Connection) {
     let ended = tokio::select! {
         ended = talk => ended,
         () = cutoff.wait() => return,
+        () = idle_while_isolated(&caller) => return,
     };
     match ended {
         Ok(_) | Err(Broken::Connection(_)) => {}
         Err(broken) => {
             let client = client.map(tracing::field::display);
             tracing::warn!(client, %broken, "the connection of a Kafka client was closed");
+        }
+    }
+}
+
+/// Resolves when the client should try another broker. Kafka's protocol cannot mark metadata as stale, but clients refresh
+/// theirs after a disconnect. A client that still gets records stays, because this broker may be the only one left.
+async fn idle_while_isolated(caller: &Caller) {
+    let mut contact = caller.broker.contact();
+    loop {
+        drop(contact.wait_for(|it| *it == Contact::Isolated).await);
+        let fetched = timeout(KAFKA_ISOLATED_IDLE_MAX, caller.fetched.notified()).await;
+        if fetched.is_err() && *contact.borrow() == Contact::Isolated {
+            return;
         }
     }
 }

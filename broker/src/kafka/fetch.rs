@@ -94,6 +94,9 @@ fn data(caller: &Caller, partition_index: i32, fetched: FetchedPartition) -> Par
         Ok(Payload::Records(_)) => unreachable!("batches were asked for"),
         Err(error) => (for_reader(caller, &error), Bytes::new()),
     };
+    if !records.is_empty() {
+        caller.fetched.notify_one();
+    }
     let bounds = fetched.bounds;
     let high_watermark = bounds.map_or(-1, |bounds| bounds.high_watermark.to_i64());
     PartitionData {

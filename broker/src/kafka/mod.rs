@@ -29,6 +29,7 @@ use std::sync::Arc;
 
 use futures::StreamExt as _;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use self::address::Address;
@@ -50,6 +51,8 @@ struct Caller {
     cutoff: Cutoff,
     /// Shared with the pending produce responses.
     pipelines: Arc<Mutex<Pipelines>>,
+    /// Notified when a fetch returns records.
+    fetched: Notify,
 }
 
 /// The first of each kind. Else a small request that repeats a name would get a huge answer.

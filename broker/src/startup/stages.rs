@@ -431,6 +431,14 @@ impl Opened {
         process.tasks.push(tokio::spawn(upkeep.run(stop.clone())));
         let back = back::run(broker.clone(), process.readiness.clone(), stop.clone());
         process.tasks.push(tokio::spawn(back));
+        let (monitored, readiness) = (broker.clone(), process.readiness.clone());
+        let stopping = process.stopping();
+        process.tasks.push(tokio::spawn(async move {
+            tokio::select! {
+                () = crate::contact::monitor(&monitored, readiness) => {}
+                () = stopping => {}
+            }
+        }));
         let lag = group::watch(broker.clone(), process.stopping());
         process.tasks.push(tokio::spawn(lag));
         if let Some(tier) = &broker.tier {

@@ -52,6 +52,23 @@ impl Admin {
         Ok(better.await.unwrap_or_else(|| (self.clone(), cluster)))
     }
 
+    /// Moves the first connection to a broker that is in the quorum, if its present one is not. Returns whether it moved.
+    pub(crate) async fn leave_isolated_broker(&self) -> bool {
+        let Ok((better, _)) = self.reporter().await else {
+            return false;
+        };
+        if better.any().is(self.any()) {
+            return false;
+        }
+        let address = &better.brokers.config().endpoint;
+        tracing::warn!(
+            address,
+            "the broker has lost the quorum; switching to another one"
+        );
+        self.any().redirect(self.brokers.config(), address);
+        true
+    }
+
     /// Behind a forwarded port, an advertised address may lead to another cluster than `cluster_id`.
     async fn first_in_quorum(
         &self,

@@ -186,7 +186,14 @@ impl Subscription {
                 }
             }
         };
-        self.heard();
+        match message.as_ref().and_then(|it| it.message.as_ref()) {
+            // No proof that this broker still leads, so the search for another leader stays due.
+            Some(Message::Heartbeat(heartbeat)) if heartbeat.quorum_lost => {
+                self.silent_at = Instant::now() + self.settings.request_timeout;
+                self.doubt_at = Instant::now();
+            }
+            _ => self.heard(),
+        }
         let Some(message) = message else {
             self.end(None);
             return Ok(None);

@@ -108,8 +108,12 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
             }
             Err(error) => {
                 let named: Leader = error.leader().map(Arc::from);
-                let is_elsewhere = named.is_some() && named != coordinator;
-                if named.is_some() || error.broker().is_none() {
+                let mut is_elsewhere = named.is_some() && named != coordinator;
+                if named.is_none() && error.reason() == "NOT_COORDINATOR" {
+                    // An isolated broker never learns of its successor.
+                    is_elsewhere = client.admin().leave_isolated_broker().await;
+                    coordinator = None;
+                } else if named.is_some() || error.broker().is_none() {
                     coordinator = named;
                 }
                 let mut member = shared.member.lock();

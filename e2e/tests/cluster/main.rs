@@ -9,6 +9,7 @@ mod checker;
 mod fault;
 mod fixture;
 mod foreign;
+mod isolation;
 mod leadership;
 mod load;
 mod lost_disk;

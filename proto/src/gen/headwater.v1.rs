@@ -393,6 +393,9 @@ pub struct GetMetadataResponse {
     /// The metadata.
     #[prost(message, optional, tag = "1")]
     pub metadata: ::core::option::Option<Metadata>,
+    /// True if this broker has lost the metadata quorum. Its metadata may be stale, so prefer another broker's.
+    #[prost(bool, tag = "2")]
+    pub quorum_lost: bool,
 }
 /// Asks who leads what, again after every change.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3454,6 +3457,9 @@ pub struct SubscribeHeartbeat {
     /// Every partition, without data.
     #[prost(message, repeated, tag = "1")]
     pub partitions: ::prost::alloc::vec::Vec<PartitionData>,
+    /// True if this broker has lost the metadata quorum. New records may be going to another leader, so ask another broker.
+    #[prost(bool, tag = "2")]
+    pub quorum_lost: bool,
 }
 /// The broker is about to stop.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

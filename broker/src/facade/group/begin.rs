@@ -2,6 +2,7 @@
 
 use headwater_core::group::{Answer, Caller, CommittedOffset, GroupKey, Progress, Request};
 use headwater_core::ids::TopicId;
+use headwater_core::reason::Reason;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
@@ -52,13 +53,13 @@ impl Broker {
         };
         let mut chosen = Vec::new();
         for (key, progress) in progress {
+            let resume_at = match &progress {
+                Progress::Committed(committed) => Position::Offset(committed.offset.to_i64()),
+                Progress::Added => Position::Earliest,
+                Progress::Nowhere => start,
+            };
             let Some(partition) = self.way_by_key(principal, key) else {
-                let place = match progress {
-                    Progress::Committed(committed) => Position::Offset(committed.offset.to_i64()),
-                    Progress::Added => Position::Earliest,
-                    Progress::Nowhere => start,
-                };
-                beginning.elsewhere.extend(self.elsewhere(key, place));
+                beginning.elsewhere.extend(self.elsewhere(key, resume_at));
                 continue;
             };
             let place = match progress {
@@ -66,6 +67,11 @@ impl Broker {
                 Progress::Committed(_) | Progress::Added => Position::Earliest,
             };
             let resolved = self.resolve_at(&partition, place).await;
+            if matches!(&resolved, Err(error) if self.is_failover(error)) {
+                // A failed partition would be announced at offset 0.
+                beginning.elsewhere.extend(self.elsewhere(key, resume_at));
+                continue;
+            }
             let offset = match progress {
                 Progress::Committed(committed) => resolved.map(|Resolved { bounds, .. }| {
                     // Deleted by retention, or not yet restored.
@@ -100,6 +106,12 @@ impl Broker {
             self.ask_group(principal, group, commit).await?;
         }
         Ok(beginning)
+    }
+
+    /// Whether another broker may serve the partition after this error.
+    pub(crate) fn is_failover(&self, error: &BrokerError) -> bool {
+        matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline)
+            && self.image().brokers().count() > 1
     }
 
     /// A partition that is there, and that the member has to read elsewhere. Where there is one broker, nobody else can lead it.

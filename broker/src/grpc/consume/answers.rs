@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use futures::Stream;
 use headwater_core::group::GroupEpoch;
+use headwater_core::reason::Reason;
+use headwater_core::replica::Refusal;
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use headwater_proto::v1::consume_response::Message;
@@ -18,6 +20,7 @@ use super::super::cursors::{Cursor, Cursors, Reading};
 use super::super::fetched::{self, Named};
 use super::super::{convert, status};
 use super::news::News;
+use crate::contact::Contact;
 use crate::error::BrokerError;
 use crate::facade::{Beginning, Broker, FetchedPartition, ReadElsewhere, Route};
 use crate::limits::{DRAIN_RECONNECT, HEARTBEAT_DEFAULT};
@@ -28,6 +31,7 @@ pub(super) struct Answers {
     broker: Arc<Broker>,
     reading: Reading,
     draining: watch::Receiver<bool>,
+    contact: watch::Receiver<Contact>,
     news: mpsc::Receiver<News>,
     /// To be said before anything is read.
     said: VecDeque<Message>,
@@ -52,6 +56,7 @@ impl Answers {
     ) -> Answers {
         Answers {
             draining: broker.draining(),
+            contact: broker.contact(),
             broker,
             reading,
             news,
@@ -84,7 +89,8 @@ impl Answers {
     async fn next(&mut self) -> Result<Option<Message>, BrokerError> {
         let heartbeat_at = Instant::now() + HEARTBEAT_DEFAULT;
         loop {
-            if *self.draining.borrow() {
+            // The group has another coordinator by now if this broker is isolated.
+            if *self.draining.borrow() || *self.contact.borrow() == Contact::Isolated {
                 let reconnect_after_ms = DRAIN_RECONNECT.as_millis() as i64;
                 let draining = v1::SubscribeDraining { reconnect_after_ms };
                 return Ok(Some(Message::Draining(draining)));
@@ -106,9 +112,10 @@ impl Answers {
                 },
                 () = self.cursors.news(), if has_room => {}
                 () = tokio::time::sleep_until(heartbeat_at) => {
-                    return Ok(Some(Message::Heartbeat(v1::SubscribeHeartbeat::default())));
+                    return Ok(Some(Message::Heartbeat(v1::SubscribeHeartbeat { partitions: Vec::new(), quorum_lost: self.broker.has_lost_quorum() })));
                 }
                 _ = self.draining.changed() => {}
+                _ = self.contact.changed() => {}
             }
         }
     }
@@ -242,6 +249,17 @@ impl Answers {
                 }
                 Err(error) => {
                     let key = cursor.partition.key();
+                    // Members look for the leader after NOT_LEADER, but report other errors to the application.
+                    let error = match self.broker.is_failover(&error)
+                        && error.reason() != Reason::NotLeader
+                    {
+                        true => BrokerError::Refused {
+                            topic: cursor.partition.topic().to_string(),
+                            partition: key.index,
+                            refusal: Refusal::NotLeader,
+                        },
+                        false => error,
+                    };
                     return Some(self.fail(key, error));
                 }
                 Ok(_) => {

@@ -1,0 +1,144 @@
+//! Detects that this broker has lost the quorum, and whether the cluster may be working without it.
+
+use std::error::Error;
+use std::io;
+
+use futures::future::join_all;
+use headwater_core::ids::BrokerId;
+use headwater_proto::v1::GetClusterRequest;
+use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tonic::Status;
+
+use crate::admin_http::Readiness;
+use crate::facade::Broker;
+use crate::limits::{CONTACT_POLL_INTERVAL, CONTACT_PROBE_TIMEOUT};
+
+const ISOLATED: &str = "this broker cannot reach the quorum, which may be working without it; \
+                        check the network between the brokers";
+
+/// This broker's contact with the metadata quorum.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Contact {
+    /// It is in the quorum, or lost it only a moment ago.
+    #[default]
+    Connected,
+    /// No majority works, so no other broker would serve clients better.
+    NoQuorum,
+    /// A majority works without it, or may do so.
+    Isolated,
+}
+
+/// The result of asking another voter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Probe {
+    InQuorum,
+    /// It has no quorum either, or it is known to be down.
+    NotInQuorum,
+    /// A dead host and a broken network look the same.
+    Silent,
+}
+
+impl Broker {
+    /// Follows this broker's contact with the quorum.
+    pub fn contact(&self) -> watch::Receiver<Contact> {
+        self.shared.contact.subscribe()
+    }
+
+    /// Whether clients should prefer another broker's metadata.
+    pub fn has_lost_quorum(&self) -> bool {
+        *self.shared.contact.borrow() != Contact::Connected
+    }
+}
+
+/// Keeps [`Broker::contact`] and the readiness current. Never returns.
+pub(crate) async fn monitor(broker: &Broker, readiness: watch::Sender<Readiness>) {
+    let mut previous = Contact::Connected;
+    loop {
+        sleep(CONTACT_POLL_INTERVAL).await;
+        let observed = observe(broker).await;
+        // A loss counts once it is seen twice in a row: brokers learn of a new quorum leader at different times.
+        let repeated = std::mem::replace(&mut previous, observed) == observed;
+        if !repeated && observed != Contact::Connected {
+            continue;
+        }
+        let update = |contact: &mut Contact| std::mem::replace(contact, observed) != observed;
+        if broker.shared.contact.send_if_modified(update) {
+            tracing::info!(contact = ?observed, "contact with the quorum has changed");
+        }
+        // Other reasons to be unready take precedence.
+        let isolated = Readiness::NotReady(ISOLATED.to_owned());
+        let (from, to) = match observed {
+            Contact::Isolated => (Readiness::Ready, isolated),
+            _ => (isolated, Readiness::Ready),
+        };
+        readiness.send_if_modified(|readiness| {
+            let applies = *readiness == from;
+            if applies {
+                *readiness = to;
+            }
+            applies
+        });
+    }
+}
+
+async fn observe(broker: &Broker) -> Contact {
+    if broker.in_quorum() {
+        return Contact::Connected;
+    }
+    let voters = broker.metadata.quorum().voters.present.clone();
+    let others = voters.iter().filter(|id| **id != broker.identity.broker_id);
+    let probes = join_all(others.map(|id| probe(broker, *id))).await;
+    match broker.in_quorum() {
+        true => Contact::Connected,
+        false => classify(voters.len(), &probes),
+    }
+}
+
+fn classify(voters: usize, probes: &[Probe]) -> Contact {
+    let silent = probes.iter().filter(|it| **it == Probe::Silent).count();
+    match probes.contains(&Probe::InQuorum) || silent > voters / 2 {
+        true => Contact::Isolated,
+        false => Contact::NoQuorum,
+    }
+}
+
+async fn probe(broker: &Broker, peer: BrokerId) -> Probe {
+    let Some(Ok(channel)) = broker.forwarding.as_ref().map(|it| it.channel(peer)) else {
+        return Probe::NotInQuorum;
+    };
+    let mut client = ClusterServiceClient::new(channel);
+    let response = client.get_cluster(GetClusterRequest {});
+    match timeout(CONTACT_PROBE_TIMEOUT, response).await {
+        Ok(Ok(cluster)) if cluster.get_ref().in_quorum == Some(true) => Probe::InQuorum,
+        Ok(Ok(_)) => Probe::NotInQuorum,
+        Ok(Err(status)) if is_down(&status) => Probe::NotInQuorum,
+        Ok(Err(_)) | Err(_) => Probe::Silent,
+    }
+}
+
+/// Whether the peer refused the request or the connection, or its name has no address.
+fn is_down(status: &Status) -> bool {
+    let is_refused = |error: &(dyn Error + 'static)| {
+        let kind = error.downcast_ref().map(io::Error::kind);
+        kind == Some(io::ErrorKind::ConnectionRefused)
+    };
+    // Only transport errors have a source. Hyper has no public type for a failed lookup.
+    let mut causes = std::iter::successors(status.source(), |error| (*error).source());
+    status.source().is_none() || causes.any(|it| is_refused(it) || it.to_string() == "dns error")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Probe::{InQuorum, NotInQuorum, Silent};
+    use super::*;
+
+    #[test]
+    fn a_broker_is_isolated_only_if_the_others_can_be_a_majority() {
+        assert_eq!(classify(3, &[InQuorum, NotInQuorum]), Contact::Isolated);
+        assert_eq!(classify(3, &[Silent, Silent]), Contact::Isolated);
+        assert_eq!(classify(3, &[Silent, NotInQuorum]), Contact::NoQuorum);
+        assert_eq!(classify(2, &[Silent]), Contact::NoQuorum);
+    }
+}

@@ -1,0 +1,188 @@
+//! Clients leave a broker that is cut off from the quorum, and stay with a lone survivor.
+
+use std::process::Command;
+use std::time::Duration;
+
+use headwater_client::types::{BrokerState, TopicConfig};
+use headwater_client::{Client, ClientConfig, Position, ProducerConfig, ProducerRecord};
+use headwater_e2e::{
+    Broker, BrokerOptions, Process, everything, free_port, headwater, start_cluster,
+};
+use tokio::io::copy_bidirectional;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use crate::quorum::{await_voters, eventually, set};
+
+const PARTITIONS: u32 = 3;
+/// Their names spread them over all coordinators.
+const GROUPS: usize = 6;
+const TIMEOUT: Duration = Duration::from_secs(40);
+
+/// Relays from a port of 127.0.0.2 to `target`. While `is_open` is false, connections stay silent.
+async fn relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
+    let listener = TcpListener::bind(("127.0.0.2", port)).await.unwrap();
+    tokio::spawn(async move {
+        while let Ok((mut near, _)) = listener.accept().await {
+            let (target, mut is_open) = (target.clone(), is_open.clone());
+            tokio::spawn(async move {
+                let mut far = TcpStream::connect(target).await.ok()?;
+                near.set_nodelay(true).and(far.set_nodelay(true)).ok()?;
+                tokio::select! {
+                    biased;
+                    _ = is_open.wait_for(|is_open| !is_open) => {}
+                    _ = copy_bidirectional(&mut near, &mut far) => return None,
+                }
+                is_open.wait_for(|is_open| *is_open).await.ok().map(drop)
+            });
+        }
+    });
+}
+
+fn kcat(port: u16) -> Command {
+    let mut kcat = Command::new("kcat");
+    kcat.args(["-b", &format!("127.0.0.1:{port}")]);
+    kcat.args(["-C", "-u", "-q", "-t", "t", "-o", "beginning"]);
+    kcat
+}
+
+/// Two brokers and a third, whose peers reach it through a relay. Returns the third one's Kafka port, too.
+async fn start(is_open: watch::Receiver<bool>) -> (Vec<Broker>, tempfile::TempDir, u16) {
+    let with_kafka = |mut options: BrokerOptions, port: u16| {
+        let address = format!("127.0.0.1:{port}");
+        set(&mut options, "listen.kafka", &address);
+        set(&mut options, "listen.kafka_advertised", &address);
+        set(&mut options, "listen.kafka_brokers", "all");
+        options
+    };
+    let options = [free_port(), free_port()].map(|it| with_kafka(BrokerOptions::default(), it));
+    let (mut brokers, secret) = start_cluster(options);
+    let (client, internal, kafka) = (free_port(), free_port(), free_port());
+    let mut options = with_kafka(brokers[1].options().clone(), kafka);
+    let listener = format!("127.0.0.1:{internal}");
+    set(&mut options, "node_name", "broker-3");
+    set(&mut options, "listen.internal", &listener);
+    set(
+        &mut options,
+        "listen.advertised",
+        &format!("127.0.0.2:{client}"),
+    );
+    relay(internal, listener, is_open).await;
+    brokers.push(Broker::start_with(options));
+    let always = watch::Sender::new(true);
+    relay(client, brokers[2].endpoint(), always.subscribe()).await;
+    tokio::spawn(async move { always.closed().await });
+    await_voters(&brokers[2], &[1, 2, 3]).await;
+    (brokers, secret, kafka)
+}
+
+async fn leaders(client: &Client) -> Vec<i32> {
+    let metadata = client.admin().metadata(&["t"]).await.unwrap();
+    let partitions = metadata.topics.iter().flat_map(|it| &it.partitions);
+    partitions.map(|it| it.leader).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn clients_leave_an_isolated_broker() {
+    if !everything(" and kcat") {
+        return;
+    }
+    let link = watch::Sender::new(true);
+    let (brokers, _secret, kafka) = start(link.subscribe()).await;
+    // Each client knows only the third broker, and has its own connections.
+    let client = || Client::connect_lazy(ClientConfig::new(brokers[2].endpoint())).unwrap();
+    create_topic(&client()).await;
+    let producer = client().producer(ProducerConfig::new()).unwrap();
+    let consumer = client().consumer().topic("t", Position::Earliest);
+    let mut consumer = consumer.build().await.unwrap();
+    let mut members = Vec::new();
+    for group in 0..GROUPS {
+        let member = client().group(format!("g{group}")).topic("t");
+        members.push(member.start(Position::Earliest).build().await.unwrap());
+    }
+    let output = tempfile::NamedTempFile::new().unwrap();
+    let _kcat = Process::start(kcat(kafka).stdout(output.reopen().unwrap())).unwrap();
+    let mut round = async |value: &'static str| {
+        for partition in 0..PARTITIONS {
+            let record = ProducerRecord::new("t", value).partition(partition);
+            producer.send(record).await.unwrap().await.unwrap();
+        }
+        for _ in 0..PARTITIONS {
+            let batch = consumer.next_batch().await.unwrap().unwrap();
+            assert_eq!(batch.records[0].value.as_deref(), Some(value.as_bytes()));
+        }
+        for member in &mut members {
+            for _ in 0..PARTITIONS {
+                member.next_batch().await.unwrap();
+            }
+            member.commit().await.unwrap();
+        }
+        eventually("kcat reads every partition", async || {
+            let read = std::fs::read_to_string(output.path()).unwrap();
+            read.matches(value).count() == PARTITIONS as usize
+        })
+        .await;
+    };
+    timeout(TIMEOUT, round("before")).await.unwrap();
+
+    link.send_replace(false);
+    let is_ready = || brokers[2].http_get("/readyz").is_some();
+    timeout(TIMEOUT, round("during")).await.unwrap();
+    eventually("it is unready", async || !is_ready()).await;
+    assert!(!leaders(&client()).await.contains(&3));
+
+    link.send_replace(true);
+    eventually("it is ready again", async || is_ready()).await;
+}
+
+/// Creates a topic with one partition that the third broker leads, and returns that partition.
+async fn create_topic(client: &Client) -> usize {
+    let admin = client.admin();
+    eventually("all brokers are live", async || {
+        let brokers = admin.brokers().await.unwrap();
+
+        brokers.iter().all(|it| it.state() != BrokerState::Fenced)
+    })
+    .await;
+    let created = admin.create_topic("t", PARTITIONS, TopicConfig::default(), false);
+    created.await.unwrap();
+    let leaders = leaders(client).await;
+    leaders.iter().position(|leader| *leader == 3).unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lone_survivor_stays_ready_and_serves_reads() {
+    if !everything(" and kcat") {
+        return;
+    }
+    let options = BrokerOptions::default();
+    let (mut brokers, _secret) = start_cluster(vec![options; 3]);
+    let kafka = free_port();
+    brokers[2].stop();
+    brokers[2].set(&format!("listen.kafka=127.0.0.1:{kafka}"));
+    brokers[2].restart();
+    await_voters(&brokers[2], &[1, 2, 3]).await;
+    let client = brokers[2].client().await;
+    let partition = create_topic(&client).await;
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    let record = ProducerRecord::new("t", "kept").partition(partition as u32);
+    producer.send(record).await.unwrap().await.unwrap();
+
+    let logged = brokers[2].log().len();
+    brokers[0].kill();
+    brokers[1].kill();
+    let survivor = &brokers[2];
+    eventually("it has lost the quorum", async || {
+        survivor.log()[logged..].contains("NoQuorum")
+    })
+    .await;
+    assert!(survivor.http_get("/readyz").is_some());
+    let partition = partition.to_string();
+    let consume = ["consume", "t", "--partition", &partition];
+    let kcat = kcat(kafka).args(["-e", "-p", &partition]).output().unwrap();
+    for output in [headwater(&survivor.endpoint(), &consume), kcat] {
+        let read = String::from_utf8_lossy(&output.stdout);
+        assert!(read.contains("kept"), "{output:?}");
+    }
+}
