@@ -9,6 +9,7 @@ mod checker;
 mod fault;
 mod fixture;
 mod foreign;
+mod forwarding;
 mod isolation;
 mod leadership;
 mod load;

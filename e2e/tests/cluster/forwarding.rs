@@ -1,0 +1,48 @@
+//! Forwarded batches that use up the leader's memory do not block the replication that frees it.
+
+use headwater_client::types::TopicConfig;
+use headwater_e2e::{BrokerOptions, everything, free_port, headwater, start_cluster};
+
+use crate::quorum::{await_voters, eventually};
+
+const PRODUCERS_PER_FOLLOWER: usize = 3;
+const PRODUCE: &str = "perf produce --topic t --record-size 64KiB --count 300 --warm-up 0s";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn producing_through_both_followers_does_not_deadlock() {
+    if !everything("") {
+        return;
+    }
+    // Nothing listens at the advertised ports, so clients stay with their first broker.
+    let options = |_| BrokerOptions {
+        settings: vec![
+            format!("listen.advertised=127.0.0.1:{}", free_port()),
+            "memory.limit_bytes=256MiB".to_owned(),
+        ],
+        ..BrokerOptions::default()
+    };
+    let (brokers, _secret) = start_cluster((0..3).map(options));
+    await_voters(&brokers[0], &[1, 2, 3]).await;
+    let admin = brokers[0].client().await.admin();
+    let created = admin.create_topic("t", 1, TopicConfig::default(), false);
+    created.await.unwrap();
+    let partition = async || admin.list_partitions("t").await.unwrap().remove(0);
+    eventually("all replicas are in sync", async || {
+        partition().await.in_sync_replicas.len() == 3
+    })
+    .await;
+    let leader = partition().await.leader;
+
+    let arguments: Vec<_> = PRODUCE.split(' ').collect();
+    std::thread::scope(|scope| {
+        for (_, follower) in (1..).zip(&brokers).filter(|(id, _)| *id != leader) {
+            for _ in 0..PRODUCERS_PER_FOLLOWER {
+                scope.spawn(|| {
+                    let output = headwater(&follower.endpoint(), &arguments);
+                    assert!(output.status.success(), "{output:?}");
+                });
+            }
+        }
+    });
+    assert_eq!(partition().await.high_watermark, 2 * 3 * 300);
+}
