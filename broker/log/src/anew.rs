@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 impl Log {
-    /// Drops every record and goes on at `local_start`, at or after the end, as a log does whose records from `log_start` on are
+    /// Drops every record and goes on at `local_start`, after the end, as a log does whose records from `log_start` on are
     /// in the tier. The log start never moves back. Blocking; after an I/O error the log is unusable until it is opened
     /// again. A crash leaves the log as it was, or the new one.
     ///
@@ -20,8 +20,23 @@ impl Log {
         local_start: Offset,
         producers: &[u8],
     ) -> Result<(), LogError> {
+        self.restart_at(log_start, local_start, producers, self.end.plus(1))
+    }
+
+    /// As [`Log::begin_anew`], at the present end.
+    pub fn drop_all(&mut self, log_start: Offset, producers: &[u8]) -> Result<(), LogError> {
+        self.restart_at(log_start, self.end, producers, self.end)
+    }
+
+    fn restart_at(
+        &mut self,
+        log_start: Offset,
+        local_start: Offset,
+        producers: &[u8],
+        local_start_min: Offset,
+    ) -> Result<(), LogError> {
         self.check_usable()?;
-        if local_start < self.end || log_start > local_start {
+        if local_start < local_start_min || log_start > local_start {
             return Err(LogError::OutOfRange {
                 asked: local_start,
                 start: self.log_start,

@@ -453,6 +453,7 @@ fn every_key_changes_the_settings() {
         ("storage.shards", "7"),
         ("topics.retention_bytes", "3GiB"),
         ("topics.tiering", "false"),
+        ("replication.reclaim_leadership", "false"),
         ("topics.local_retention_bytes", "3GiB"),
         ("tier.url", "fs:"),
         ("tier.credentials_dir", "/other"),

@@ -45,11 +45,13 @@ impl Origin {
 
     /// Accepts a missing id only while the cluster may still have brokers that send none.
     pub(super) fn check(self, own: ClusterId, image: &Image) -> Result<(), Status> {
+        // The level of an empty image says nothing about the cluster that this broker is joining.
+        let is_id_required = image.cluster().is_some() && image.feature_level() >= SAFETY_LEVEL;
         let message = match self {
             Origin::Broker(other) if other != own => {
                 format!("{CLUSTER_HEADER}: this broker belongs to cluster {own}, not {other}")
             }
-            Origin::UnidentifiedBroker if image.feature_level() >= SAFETY_LEVEL => format!(
+            Origin::UnidentifiedBroker if is_id_required => format!(
                 "{CLUSTER_HEADER}: required from feature level {SAFETY_LEVEL} on; this broker belongs to cluster {own}"
             ),
             _ => return Ok(()),

@@ -5,7 +5,7 @@ mod relay;
 
 use headwater_core::ids::{BrokerEpoch, PartitionIdx};
 use headwater_core::metadata::{Command, Image, TopicConfig, UpdateTopic};
-use headwater_core::replica::{Acks, Peer, Refusal};
+use headwater_core::replica::{Acks, Agreement, Peer, Refusal};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use uuid::Uuid;
@@ -103,7 +103,12 @@ fn a_replica_that_is_taken_away_leaves_nothing_and_one_that_is_new_begins_where_
     }
     replicate(&mut image, 1);
     nodes.carry_out(&image);
-    assert!(follower.handle(key(0)).is_none() && !follower.has_files(key(0)));
+    assert!(follower.has_files(key(0)), "until the leader has confirmed");
+    while follower.handle(key(0)).is_some() {
+        nodes.run(follower.until(key(0), |shown| shown.agreement == Agreement::Confirmed));
+        follower.dispose();
+    }
+    assert!(!follower.has_files(key(0)));
     assert!(follower.handle(key(1)).is_some(), "it leads that one");
 
     nodes.run(leader.append(key(0), Acks::All, 20)).unwrap();

@@ -190,7 +190,10 @@ impl LocalLog {
         local_start: Offset,
         producers: &[u8],
     ) -> Result<(), LogError> {
-        self.log.begin_anew(log_start, local_start, producers)?;
+        match local_start == self.log.end() {
+            true => self.log.drop_all(log_start, producers)?,
+            false => self.log.begin_anew(log_start, local_start, producers)?,
+        }
         // A leader lets go only of what is committed.
         self.commit(local_start);
         self.stored_start = self.log.log_start();

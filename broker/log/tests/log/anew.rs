@@ -64,6 +64,23 @@ fn a_log_that_begins_anew_has_nothing_of_what_it_had() {
 }
 
 #[test]
+fn a_log_that_drops_all_records_resumes_at_its_end() {
+    let bench = Bench::new();
+    let mut log = left_behind(&bench);
+    // The second time its only segment is empty.
+    for _ in 0..2 {
+        log.drop_all(LOG_START, &[]).unwrap();
+        assert_eq!(positions(&log), [40, 180, 180, 180]);
+        assert_eq!((log.last_epoch(), log.segment_count()), (None, 1));
+    }
+    bench.begin(&mut log, 3);
+    bench.append(&mut log, &batch(2, 1));
+    log.close().unwrap();
+    let (log, _) = bench.reopen(config(), false);
+    assert_eq!(offsets(&log.view()), [180, 181]);
+}
+
+#[test]
 fn a_log_begins_anew_behind_its_end_only() {
     let bench = Bench::new();
     let mut log = left_behind(&bench);

@@ -37,7 +37,7 @@ impl Reconciler {
     }
 
     /// Deletes or resets the logs for which that is safe, and reports conflicts. Returns whether there are files to unlink.
-    pub(super) fn dispose(&mut self) -> bool {
+    pub(crate) fn dispose(&mut self) -> bool {
         let (mut conflicts, mut has_trash) = (Vec::new(), false);
         for handle in self.registry.handles() {
             let (key, published) = (handle.key, handle.published());

@@ -266,6 +266,10 @@ impl Node {
         self.reconciler.lock().carry_out(image, false);
     }
 
+    pub(super) fn dispose(&self) {
+        self.reconciler.lock().dispose();
+    }
+
     /// Whether a log is on its disk.
     pub(super) fn has_files(&self, key: PartitionKey) -> bool {
         self.dir.path().join(Log::dir(key)).exists()
