@@ -22,6 +22,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use self::deletion::Deletions;
 use self::in_sync::InSync;
 use self::order::OrderWindows;
+use self::resignation::Resignation;
 pub use self::resignation::Unverified;
 use self::waiting::WaitingAppends;
 use super::effect::{Append, OrderStream, Output, ProposedInSync, Refusal, Ticket, TurnContext};
@@ -40,8 +41,8 @@ pub(super) struct Leader {
     found_end: LogEnd,
     /// See [`super::Input::Lead`].
     successors: Option<Vec<BrokerId>>,
-    /// It has asked the metadata to resign for this follower, and commits nothing meanwhile.
-    resigns_for: Option<Peer>,
+    /// Requested from the metadata. The leader commits nothing meanwhile.
+    resignation: Option<Resignation>,
     /// Appends that wait for the epochs file to name the present epoch, durably.
     epoch_pending: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
@@ -58,7 +59,7 @@ impl Leader {
             in_sync: InSync::default(),
             found_end,
             successors: None,
-            resigns_for: None,
+            resignation: None,
             epoch_pending: None,
             waiting: WaitingAppends::default(),
             stalled_end: Offset::ZERO,
@@ -83,7 +84,7 @@ impl Leader {
         self.successors = successors;
         self.deletions.forget_reports();
         if partition_epoch != self.in_sync.partition_epoch() {
-            self.resigns_for = None;
+            self.resignation = None;
         }
         if epoch != self.epoch {
             // What followers have reported under an earlier epoch may have been cut since.
@@ -105,7 +106,7 @@ impl Leader {
     }
 
     pub(super) fn is_resigning(&self) -> bool {
-        self.resigns_for.is_some()
+        self.resignation.is_some()
     }
 
     pub(super) fn unverified(&self, local: &LocalLog) -> Option<Unverified> {
@@ -163,10 +164,11 @@ impl Leader {
         }
         if fetch.divergence(&local.log).is_some() {
             let (unverified, committed) = (self.unverified(local), local.committed.end());
-            let may_resign = self.successors.is_some() && !self.is_resigning();
-            if may_resign && resignation::is_due(unverified.as_ref(), committed, (by, fetch)) {
-                self.resigns_for = Some(by);
-                self.ask_in_sync(local, context, outputs);
+            if self.successors.is_some() && !self.is_resigning() {
+                self.resignation = Resignation::due(unverified.as_ref(), committed, (by, fetch));
+                if self.is_resigning() {
+                    self.ask_in_sync(local, context, outputs);
+                }
             }
             return;
         }
@@ -216,8 +218,8 @@ impl Leader {
         }
         // An earlier leader may have committed all that was found.
         let committed = local.high_watermark.max(self.found_end.offset);
-        let wanted = match self.resigns_for {
-            Some(_) => Some(Vec::new()),
+        let wanted = match self.resignation {
+            Some(it) => Some(Vec::from_iter(it.is_complete.then_some(it.follower))),
             None => self.in_sync.ask(committed, context.now.monotonic_ms),
         };
         if let Some(in_sync) = wanted {
@@ -225,7 +227,7 @@ impl Leader {
                 leader_epoch: self.epoch,
                 partition_epoch: self.in_sync.partition_epoch(),
                 in_sync,
-                resigns_for: self.resigns_for,
+                resigns_for: self.resignation.map(|it| it.follower),
             }));
         }
     }
