@@ -82,6 +82,8 @@ impl Leader {
         assert!(self.epoch <= epoch, "leader epochs never go back");
         local.committed.enter(epoch, LeaderEpoch::default());
         self.successors = successors;
+        // A restart raises the partition epoch, so this partition is new.
+        local.is_verified |= partition_epoch == 0;
         self.deletions.forget_reports();
         if partition_epoch != self.in_sync.partition_epoch() {
             self.resignation = None;
@@ -97,9 +99,11 @@ impl Leader {
         self.advance(local);
     }
 
-    /// Whether readers can be told of the high watermark: everything that was found is committed.
+    /// Whether readers can be told of the high watermark: everything that was found is committed, and the log is no
+    /// old copy. One that is empty or all in the tier passes the first test by itself.
     pub(super) fn serves(&self, local: &LocalLog) -> bool {
-        let shows_all = local.high_watermark >= self.found_end.offset;
+        let may_be_old = !local.is_verified && self.successors.iter().flatten().next().is_some();
+        let shows_all = local.high_watermark >= self.found_end.offset && !may_be_old;
         planted::instead(Bug::ServesAtOnce, shows_all, true)
             && !local.is_behind_tier()
             && !self.is_resigning()

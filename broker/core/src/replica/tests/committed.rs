@@ -94,6 +94,16 @@ fn a_leader_fresh_from_its_disk_resigns_for_a_complete_follower_with_a_longer_lo
 }
 
 #[test]
+fn an_empty_log_is_served_only_after_a_complete_follower_has_confirmed_it() {
+    let mut leader = idle();
+    leader.lead(2, &[FOLLOWER]);
+    assert_eq!(leader.replica.leader_epoch(), None);
+    let (by, fetch) = (FOLLOWER, idle().follow(2));
+    leader.finish(Input::Fetched { by, fetch });
+    assert_eq!(leader.replica.leader_epoch(), Some(LeaderEpoch(2)));
+}
+
+#[test]
 fn it_also_resigns_for_a_follower_outside_of_the_isr_whose_log_extends_its_own() {
     let (mut leader, mut follower) = (idle(), idle());
     for replica in [&mut leader, &mut follower] {
