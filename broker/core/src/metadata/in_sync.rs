@@ -25,8 +25,8 @@ pub struct InSyncChange {
     pub partition_epoch: u32,
     /// The members beside the leader.
     pub in_sync: Vec<Peer>,
-    /// The leader lacks records that this follower holds. It leaves the ISR and does not stay eligible; other members stay.
-    /// The follower joins if `in_sync` names it, or if no other replica is in sync or eligible.
+    /// In place of new members: the leader lacks records that this follower holds. It leaves the ISR and does not stay
+    /// eligible. The follower leads unless another replica is in sync or eligible.
     pub resigns_for: Option<Peer>,
 }
 

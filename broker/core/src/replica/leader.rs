@@ -22,7 +22,6 @@ use headwater_record::{LeaderEpoch, Offset};
 use self::deletion::Deletions;
 use self::in_sync::InSync;
 use self::order::OrderWindows;
-use self::resignation::Resignation;
 pub use self::resignation::Unverified;
 use self::waiting::WaitingAppends;
 use super::effect::{Append, OrderStream, Output, ProposedInSync, Refusal, Ticket, TurnContext};
@@ -41,8 +40,8 @@ pub(super) struct Leader {
     found_end: LogEnd,
     /// See [`super::Input::Lead`].
     successors: Option<Vec<BrokerId>>,
-    /// Requested from the metadata. The leader commits nothing meanwhile.
-    resignation: Option<Resignation>,
+    /// It has asked the metadata to resign for this follower, and commits nothing meanwhile.
+    resigns_for: Option<Peer>,
     /// Appends that wait for the epochs file to name the present epoch, durably.
     epoch_pending: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
@@ -59,7 +58,7 @@ impl Leader {
             in_sync: InSync::default(),
             found_end,
             successors: None,
-            resignation: None,
+            resigns_for: None,
             epoch_pending: None,
             waiting: WaitingAppends::default(),
             stalled_end: Offset::ZERO,
@@ -86,7 +85,7 @@ impl Leader {
         local.is_verified |= partition_epoch == 0;
         self.deletions.forget_reports();
         if partition_epoch != self.in_sync.partition_epoch() {
-            self.resignation = None;
+            self.resigns_for = None;
         }
         if epoch != self.epoch {
             // What followers have reported under an earlier epoch may have been cut since.
@@ -110,7 +109,7 @@ impl Leader {
     }
 
     pub(super) fn is_resigning(&self) -> bool {
-        self.resignation.is_some()
+        self.resigns_for.is_some()
     }
 
     pub(super) fn unverified(&self, local: &LocalLog) -> Option<Unverified> {
@@ -168,11 +167,10 @@ impl Leader {
         }
         if fetch.divergence(&local.log).is_some() {
             let (unverified, committed) = (self.unverified(local), local.committed.end());
-            if self.successors.is_some() && !self.is_resigning() {
-                self.resignation = Resignation::due(unverified.as_ref(), committed, (by, fetch));
-                if self.is_resigning() {
-                    self.ask_in_sync(local, context, outputs);
-                }
+            let may_resign = self.successors.is_some() && !self.is_resigning();
+            if may_resign && resignation::is_due(unverified.as_ref(), committed, (by, fetch)) {
+                self.resigns_for = Some(by);
+                self.ask_in_sync(local, context, outputs);
             }
             return;
         }
@@ -222,8 +220,8 @@ impl Leader {
         }
         // An earlier leader may have committed all that was found.
         let committed = local.high_watermark.max(self.found_end.offset);
-        let wanted = match self.resignation {
-            Some(it) => Some(Vec::from_iter(it.is_complete.then_some(it.follower))),
+        let wanted = match self.resigns_for {
+            Some(_) => Some(Vec::new()),
             None => self.in_sync.ask(committed, context.now.monotonic_ms),
         };
         if let Some(in_sync) = wanted {
@@ -231,7 +229,7 @@ impl Leader {
                 leader_epoch: self.epoch,
                 partition_epoch: self.in_sync.partition_epoch(),
                 in_sync,
-                resigns_for: self.resignation.map(|it| it.follower),
+                resigns_for: self.resigns_for,
             }));
         }
     }

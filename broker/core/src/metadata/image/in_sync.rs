@@ -7,7 +7,7 @@ use headwater_log::PartitionKey;
 use super::Image;
 use super::elections::ElectionRule;
 use super::live::LiveBrokers;
-use crate::ids::{BrokerId, Peer, TopicId};
+use crate::ids::{BrokerId, TopicId};
 use crate::limits::IN_SYNC_CHANGES_PER_COMMAND_MAX;
 use crate::metadata::in_sync::{ChangeInSync, InSyncChange, InSyncRefused, JudgedInSync};
 use crate::metadata::parts::Partition;
@@ -93,9 +93,7 @@ impl Image {
         let partition = topic.partitions.get_mut(index as usize);
         let partition = partition.expect("it was judged");
         match change.resigns_for {
-            Some(Peer { broker, .. }) => {
-                partition.resign(leader, broker, members.contains(&broker))
-            }
+            Some(follower) => partition.resign(leader, follower.broker),
             None => {
                 partition.set_in_sync(members, rule.min_in_sync);
                 partition.last_known.clear();
@@ -111,13 +109,10 @@ impl Image {
 
 impl Partition {
     /// Records no loss, so every replica keeps what it knows to be committed.
-    fn resign(&mut self, leader: BrokerId, follower: BrokerId, is_complete: bool) {
+    fn resign(&mut self, leader: BrokerId, follower: BrokerId) {
         self.isr.retain(|member| *member != leader);
-        let is_last = self.isr.is_empty() && self.eligible.is_empty();
-        if (is_complete || is_last) && !self.isr.contains(&follower) {
-            self.eligible.retain(|id| *id != follower);
+        if self.isr.is_empty() && self.eligible.is_empty() {
             self.isr.push(follower);
-            self.isr.sort();
         }
     }
 }

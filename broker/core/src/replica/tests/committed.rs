@@ -1,6 +1,6 @@
 //! Committed records survive a leader that lacks them, and deleted ones stay deleted.
 
-use super::follower::{FOLLOWER, SILENT, answer, catch_up, idle};
+use super::follower::{FOLLOWER, answer, catch_up, idle};
 use super::*;
 
 const LOSS: Input = Input::Follow {
@@ -101,22 +101,6 @@ fn an_empty_log_is_served_only_after_a_complete_follower_has_confirmed_it() {
     let (by, fetch) = (FOLLOWER, idle().follow(2));
     leader.finish(Input::Fetched { by, fetch });
     assert_eq!(leader.replica.leader_epoch(), Some(LeaderEpoch(2)));
-}
-
-#[test]
-fn it_also_resigns_for_a_follower_outside_of_the_isr_whose_log_extends_its_own() {
-    let (mut leader, mut follower) = (idle(), idle());
-    for replica in [&mut leader, &mut follower] {
-        replica.lead(1, &[SILENT]);
-        replica.write(3);
-    }
-    follower.write(2);
-    leader.follow(2);
-    leader.lead_with(3, &[SILENT], &[FOLLOWER]);
-    let (by, fetch) = (FOLLOWER, follower.follow(3));
-    leader.finish(Input::Fetched { by, fetch });
-    assert_eq!(resigns_for(&leader), Some(FOLLOWER));
-    assert_eq!(leader.asked.unwrap().in_sync, [FOLLOWER]);
 }
 
 #[test]
