@@ -231,7 +231,7 @@ impl Session {
     async fn answer(&mut self, number: usize, bytes_max: usize) -> Option<v1::ReplicateAnswer> {
         let place = self.places.get_mut(&number)?;
         let fetch = place.fetch?;
-        let (news, published) = place.news(self.follower, &fetch, &self.waiter, number);
+        let (news, published) = place.news(&fetch, &self.waiter, number);
         let is_late = self.late.remove(&number);
         let mut divergence = None;
         let mut batches = bytes::Bytes::new();
@@ -320,14 +320,13 @@ impl Place {
     /// What there is for the follower. If there is nothing, the next publication wakes the session.
     fn news(
         &mut self,
-        follower: BrokerId,
         fetch: &Fetch,
         waiter: &Arc<Waiter>,
         number: usize,
     ) -> (News, Option<Arc<Published>>) {
         loop {
             let published = self.handle.published();
-            let news = self.compare(follower, fetch, published.as_deref());
+            let news = self.compare(fetch, published.as_deref());
             if !matches!(news, News::None | News::Bounds) || self.is_watched {
                 return (news, published);
             }
@@ -337,7 +336,7 @@ impl Place {
         }
     }
 
-    fn compare(&self, follower: BrokerId, fetch: &Fetch, published: Option<&Published>) -> News {
+    fn compare(&self, fetch: &Fetch, published: Option<&Published>) -> News {
         let Some(published) = published else {
             return match self.handle.shown.is_opening() {
                 true => News::None,
@@ -353,7 +352,7 @@ impl Place {
         }
         if let Some(diverged) = fetch.divergence_in(view) {
             return match &published.unverified {
-                Some(leader) if leader.is_behind(follower, fetch) => News::None,
+                Some(leader) if leader.is_behind(fetch) => News::None,
                 _ => News::Divergence(diverged),
             };
         }

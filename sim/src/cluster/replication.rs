@@ -128,7 +128,7 @@ impl Simulation {
                 continue;
             }
             if let Some(diverged) = fetch.divergence_in(&view) {
-                let is_behind = |leader: &Unverified| leader.is_behind(report.by.broker, &fetch);
+                let is_behind = |leader: &Unverified| leader.is_behind(&fetch);
                 if report.asks
                     && !unverified.as_ref().is_some_and(is_behind)
                     && let Ok(diverged) = diverged.with_producers(&view)

@@ -169,6 +169,7 @@ impl Image {
             partition.change(|partition| {
                 partition.leader_epoch.0 += 1;
                 partition.loss_epoch = partition.leader_epoch;
+                partition.eligible.clear();
             });
             return Ok(Applied::LeadsWithLoss);
         }

@@ -16,14 +16,14 @@ pub struct Unverified {
 }
 
 impl Unverified {
-    /// Whether this follower may hold acknowledged records that the leader lacks. It is then not told to truncate: it could
-    /// lead without any loss, and will.
-    pub fn is_behind(&self, follower: BrokerId, fetch: &Fetch) -> bool {
+    /// Whether this follower may hold acknowledged records that the leader lacks. It is then not told to truncate until a
+    /// complete replica has confirmed the leader's log or has taken over.
+    pub fn is_behind(&self, fetch: &Fetch) -> bool {
         let end = LogEnd {
             leader_epoch: fetch.last_epoch,
             offset: fetch.from,
         };
-        self.successors.contains(&follower) && end > self.end
+        !self.successors.is_empty() && end > self.end
     }
 }
 
@@ -38,5 +38,6 @@ pub(super) fn is_due(
     let is_proven = fetch
         .refused_truncation
         .is_some_and(|from| committed <= from);
-    is_proven || unverified.is_some_and(|leader| leader.is_behind(by.broker, fetch))
+    let has_successor = |it: &Unverified| it.successors.contains(&by.broker) && it.is_behind(fetch);
+    is_proven || unverified.is_some_and(has_successor)
 }

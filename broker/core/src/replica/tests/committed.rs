@@ -82,13 +82,7 @@ fn a_leader_fresh_from_its_disk_resigns_for_a_complete_follower_with_a_longer_lo
     follower.write(3);
     leader.lead(2, &[FOLLOWER]);
     let (by, fetch) = (FOLLOWER, follower.follow(2));
-    assert!(
-        leader
-            .replica
-            .unverified()
-            .unwrap()
-            .is_behind(by.broker, &fetch)
-    );
+    assert!(leader.replica.unverified().unwrap().is_behind(&fetch));
     leader.finish(Input::Fetched { by, fetch });
     assert_eq!(resigns_for(&leader), Some(FOLLOWER));
 }
