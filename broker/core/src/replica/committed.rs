@@ -65,7 +65,8 @@ impl Committed {
 
     /// On a full disk the mark stays dirty.
     pub(super) fn persist(&mut self, log: &Log) -> Result<(), LogError> {
-        if !self.is_dirty() {
+        // A torn first mark counts as lost, and the unsynced end of the log then as damaged.
+        if !self.is_dirty() || log.synced_end() == Offset::ZERO {
             return Ok(());
         }
         match log.write_commit_mark(self.mark) {
