@@ -106,15 +106,13 @@ fn tree(programs: Vec<(&str, Vec<u8>)>) -> Result<Tree> {
             include_str!("dist/headwater-broker.service"),
         ),
         (debian::CONFIGURATION, include_str!("dist/broker.yaml")),
-        (
-            "usr/share/doc/headwater/copyright",
-            include_str!("../../LICENSE"),
-        ),
     ];
     for (path, text) in texts {
         files.push((path.to_owned(), File::regular(0o644, text)));
     }
-    Ok(with_folders(files))
+    let mut tree = with_folders(files);
+    crate::licenses::install(&mut tree)?;
+    Ok(tree)
 }
 
 /// The files, and the folders that they are in.

@@ -61,9 +61,11 @@ pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
     let programs = programs(&PROGRAMS, build, &workspace)?;
     let created = programs::created()?;
     let version = programs::version(&workspace)?;
+    let mut files = layout::files(programs);
+    crate::licenses::install(&mut files)?;
     let image = archive::Image {
         architecture: archive::architecture(std::env::consts::ARCH)?,
-        layer: tree::pack(&layout::files(programs), "", created)?,
+        layer: tree::pack(&files, "", created)?,
         repository: REPOSITORY,
         version: &version,
         created,

@@ -8,6 +8,7 @@
 mod dist;
 mod image;
 mod instructions;
+mod licenses;
 mod programs;
 mod prove;
 #[cfg(test)]

@@ -1,0 +1,360 @@
+//! Licence texts for the packages and the image, collected from the sources of the linked crates.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use anyhow::{Context as _, Result, ensure};
+use cargo_metadata::Metadata;
+
+use crate::programs::PACKAGES;
+use crate::tree::{File, Tree};
+
+const DIRECTORY: &str = "usr/share/doc/headwater";
+const PREFACE: &str = include_str!("licenses/preface.txt");
+/// Headwater's licence, which is the unmodified standard text.
+const APACHE_2: &str = include_str!("../../LICENSE");
+const KAFKA_README: &str = include_str!("../../proto/kafka/definitions/README.md");
+
+/// Packages whose programs are released.
+const RELEASED: [&str; 3] = ["headwater-cli", "headwater-broker", "headwater-operator"];
+
+/// Locations of glibc's licence texts on Debian, Fedora and their derivatives.
+const GLIBC_FILES: [&str; 4] = [
+    "/usr/share/common-licenses/LGPL-2.1",
+    "/usr/share/doc/libc6/copyright",
+    "/usr/share/licenses/glibc/COPYING.LIB",
+    "/usr/share/licenses/glibc/LICENSES",
+];
+
+/// Lower-case prefixes of licence file names.
+const FILE_PREFIXES: [&str; 6] = [
+    "license",
+    "licence",
+    "unlicense",
+    "copying",
+    "copyright",
+    "notice",
+];
+
+/// Texts by file name.
+type Texts = BTreeMap<String, String>;
+
+/// A third-party crate.
+struct Crate {
+    /// Name and version.
+    title: String,
+    /// SPDX expression.
+    license: String,
+    repository: Option<String>,
+    authors: Vec<String>,
+    texts: Texts,
+}
+
+/// Adds Headwater's licence and those of the third-party code in its programs.
+pub(crate) fn install(tree: &mut Tree) -> Result<()> {
+    let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
+    let third_party = render(&crates(&target)?, &other_texts())?;
+    for (name, text) in [("copyright", APACHE_2), ("THIRD-PARTY", &third_party)] {
+        tree.insert(format!("{DIRECTORY}/{name}"), File::regular(0o644, text));
+    }
+    let parents = DIRECTORY
+        .match_indices('/')
+        .map(|(end, _)| &DIRECTORY[..end]);
+    for directory in parents.chain([DIRECTORY]) {
+        tree.entry(directory.to_owned())
+            .or_insert_with(|| File::directory(0o755, 0));
+    }
+    Ok(())
+}
+
+/// The third-party crates that are linked for `target`, sorted by name and version.
+fn crates(target: &str) -> Result<Vec<Crate>> {
+    // The graph of `cargo metadata` includes features that only tests enable. `cargo tree` resolves
+    // them as the build does, given the same packages.
+    let mut arguments = vec!["tree", "--edges=normal,no-proc-macro", "--no-dedupe"];
+    arguments.extend(["--prefix=none", "--target", target]);
+    arguments.extend(PACKAGES.iter().flat_map(|package| ["--package", package]));
+    let trees = cargo(&arguments)?;
+    let linked = linked(&trees);
+
+    let metadata = [
+        "metadata",
+        "--format-version=1",
+        "--filter-platform",
+        target,
+    ];
+    let mut packages = serde_json::from_str::<Metadata>(&cargo(&metadata)?)?.packages;
+    packages.sort_by(|a, b| (&a.name, &a.version).cmp(&(&b.name, &b.version)));
+    let mut crates = Vec::new();
+    for package in packages {
+        let version = package.version.to_string();
+        if package.source.is_none() || !linked.contains(&(package.name.as_str(), &version)) {
+            continue;
+        }
+        let title = format!("{} {version}", package.name);
+        let root = package.manifest_path.with_file_name("");
+        crates.push(Crate {
+            texts: license_texts(root.as_std_path()).with_context(|| format!("reading {root}"))?,
+            license: package
+                .license
+                .with_context(|| format!("{title} declares no licence; replace the crate"))?,
+            title,
+            repository: package.repository,
+            authors: package.authors,
+        });
+    }
+    Ok(crates)
+}
+
+fn cargo(arguments: &[&str]) -> Result<String> {
+    let mut command = crate::cargo();
+    command.args(arguments).args(["--locked", "--color=never"]);
+    let output = command.stderr(Stdio::inherit()).output()?;
+    ensure!(output.status.success(), "{command:?} failed");
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+/// Names and versions in the trees of [`RELEASED`]. `cargo tree` separates trees by an empty line.
+fn linked(trees: &str) -> BTreeSet<(&str, &str)> {
+    trees
+        .split("\n\n")
+        .filter(|tree| {
+            tree.split_once(' ')
+                .is_some_and(|(root, _)| RELEASED.contains(&root))
+        })
+        .flat_map(str::lines)
+        .filter_map(|line| {
+            let mut words = line.split(' ');
+            Some((words.next()?, words.next()?.strip_prefix('v')?))
+        })
+        .collect()
+}
+
+/// Searches subdirectories too, because bundled C libraries keep their licences there.
+fn license_texts(root: &Path) -> Result<Texts> {
+    let mut texts = Texts::new();
+    let mut directories = vec![PathBuf::new()];
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(root.join(&directory))? {
+            let entry = entry?;
+            let path = directory.join(entry.file_name());
+            if entry.file_type()?.is_dir() {
+                directories.push(path);
+            } else if is_license_file(&path) {
+                let text = String::from_utf8_lossy(&fs::read(entry.path())?).into_owned();
+                texts.insert(path.display().to_string(), text);
+            }
+        }
+    }
+    Ok(texts)
+}
+
+fn is_license_file(path: &Path) -> bool {
+    let path = path.to_string_lossy().to_lowercase();
+    let (directory, name) = path.rsplit_once('/').unwrap_or(("", &path));
+    let is_named = FILE_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
+    (is_named || directory.ends_with("licenses")) && !name.ends_with(".rs")
+}
+
+/// Texts of the components that are not crates.
+fn other_texts() -> Texts {
+    let notice = KAFKA_README
+        .lines()
+        .filter_map(|line| line.strip_prefix('>'));
+    let notice: Vec<_> = notice.map(str::trim).collect();
+    let mut texts = Texts::from([
+        ("Apache Kafka: NOTICE".to_owned(), notice.join("\n")),
+        ("Apache Kafka: Apache-2.0".to_owned(), APACHE_2.to_owned()),
+        (
+            "Rust standard library: Apache-2.0".to_owned(),
+            APACHE_2.to_owned(),
+        ),
+    ]);
+    let glibc: Vec<_> = GLIBC_FILES
+        .iter()
+        .filter_map(|path| Some((format!("glibc: {path}"), fs::read_to_string(path).ok()?)))
+        .collect();
+    if glibc.is_empty() {
+        eprintln!(
+            "warning: glibc's licence is only linked to, because none of {GLIBC_FILES:?} exists; \
+             build on Debian or Fedora to redistribute"
+        );
+    }
+    texts.extend(glibc);
+    texts
+}
+
+/// Texts for a crate that is published without a licence file.
+fn substitute(bare: &Crate, crates: &[Crate]) -> Result<Texts> {
+    let sibling = crates.iter().find(|other| {
+        !other.texts.is_empty()
+            && other.repository.is_some()
+            && (&other.repository, &other.license) == (&bare.repository, &bare.license)
+    });
+    if let Some(sibling) = sibling {
+        let texts = sibling.texts.iter().map(|(name, text)| {
+            let name = format!("{name} of {}, from the same repository", sibling.title);
+            (name, text.clone())
+        });
+        return Ok(texts.collect());
+    }
+    // Unlike the MIT and BSD licences, this one has no copyright line to fill in.
+    ensure!(
+        bare.license.split(" OR ").any(|one| one == "Apache-2.0"),
+        "{} ({}) has no licence file, and no linked crate of its repository has one; \
+         use a version that includes the file",
+        bare.title,
+        bare.license
+    );
+    let name = "standard text of Apache-2.0".to_owned();
+    Ok(Texts::from([(name, APACHE_2.to_owned())]))
+}
+
+fn render(crates: &[Crate], others: &Texts) -> Result<String> {
+    let mut output = PREFACE.to_owned();
+    let mut labelled: Vec<_> = others.clone().into_iter().collect();
+    for one in crates {
+        writeln!(output, "{}: {}", one.title, one.license)?;
+        if let Some(repository) = &one.repository {
+            writeln!(output, "  {repository}")?;
+        }
+        let texts = if one.texts.is_empty() {
+            writeln!(
+                output,
+                "  Published without a licence file; a substitute follows."
+            )?;
+            for author in &one.authors {
+                writeln!(output, "  Author: {author}")?;
+            }
+            substitute(one, crates)?
+        } else {
+            one.texts.clone()
+        };
+        for (name, text) in texts {
+            labelled.push((format!("{}: {name}", one.title), text));
+        }
+    }
+
+    // Copies of a text often differ in line ends and indentation.
+    let mut by_words = BTreeMap::<Vec<&str>, (Vec<&str>, &str)>::new();
+    for (label, text) in &labelled {
+        let words = text.split_whitespace().collect();
+        let (labels, _) = by_words.entry(words).or_insert((Vec::new(), text));
+        labels.push(label);
+    }
+    let mut sections: Vec<_> = by_words.into_values().collect();
+    sections.sort();
+    let rule = "=".repeat(80);
+    for (labels, text) in sections {
+        let (labels, text) = (labels.join("\n"), text.replace("\r\n", "\n"));
+        writeln!(output, "\n{rule}\n{labels}\n{rule}\n\n{}", text.trim_end())?;
+    }
+    Ok(output)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn example(title: &str, license: &str, repository: &str, text: Option<&str>) -> Crate {
+        let texts = text.map(|text| ("LICENSE".to_owned(), text.to_owned()));
+        Crate {
+            title: title.to_owned(),
+            license: license.to_owned(),
+            repository: Some(repository.to_owned()),
+            authors: vec![format!("the {repository} authors")],
+            texts: texts.into_iter().collect(),
+        }
+    }
+
+    #[test]
+    fn only_dependencies_of_released_programs_are_linked() {
+        let trees =
+            "headwater-cli v0.1.0 (/cli)\nclap v4.6.0\n\nheadwater-e2e v0.1.0\nnix v1.0.0\n";
+        let expected = [("clap", "4.6.0"), ("headwater-cli", "0.1.0")];
+        assert_eq!(linked(trees), expected.into());
+    }
+
+    #[test]
+    fn licence_files_are_recognised_by_name_or_directory() {
+        for path in ["LICENCE.md", "c/zstd/COPYING", "Notice", ".licenses/MIT"] {
+            assert!(is_license_file(Path::new(path)), "{path}");
+        }
+        for path in ["README.md", "src/license.rs", "notice/data.json"] {
+            assert!(!is_license_file(Path::new(path)), "{path}");
+        }
+    }
+
+    #[test]
+    fn a_shared_text_is_printed_once_under_all_its_crates() {
+        let crates = [
+            example("a 1.0.0", "MIT", "a", Some("shared\r\nterms\r\n")),
+            example("b 1.0.0", "MIT", "b", Some("other terms")),
+            example("c 1.0.0", "MIT", "c", Some("  shared\n  terms")),
+        ];
+        let output = render(&crates, &Texts::new()).unwrap();
+        assert!(output.contains("=\na 1.0.0: LICENSE\nc 1.0.0: LICENSE\n="));
+        assert_eq!(output.matches("shared\n").count(), 1);
+        assert!(output.contains("other terms") && !output.contains('\r'));
+    }
+
+    #[test]
+    fn a_crate_without_a_file_gets_a_labelled_substitute() {
+        let crates = [
+            example("a 1.0.0", "MIT", "a", Some("terms")),
+            example("a-core 1.0.0", "MIT", "a", None),
+            example("b 1.0.0", "MIT OR Apache-2.0", "b", None),
+        ];
+        let output = render(&crates, &Texts::new()).unwrap();
+        assert!(output.contains("a-core 1.0.0: LICENSE of a 1.0.0, from the same repository"));
+        assert!(output.contains("b 1.0.0: standard text of Apache-2.0"));
+        assert!(output.contains("Author: the b authors"));
+    }
+
+    #[test]
+    fn a_crate_without_a_file_or_a_substitute_is_an_error() {
+        for license in ["MIT", "Apache-2.0 AND ISC"] {
+            let crates = [
+                example("a 1.0.0", "MIT", "a", Some("terms")),
+                example("b 1.0.0", license, "b", None),
+            ];
+            let error = render(&crates, &Texts::new()).unwrap_err().to_string();
+            assert!(error.starts_with("b 1.0.0"), "{error}");
+        }
+    }
+
+    #[test]
+    fn the_installed_file_covers_the_linked_code_and_nothing_else() {
+        let installed = || {
+            let mut tree = Tree::new();
+            install(&mut tree).unwrap();
+            assert!(tree.contains_key("usr/share") && tree.contains_key(DIRECTORY));
+            let file = tree.remove(&format!("{DIRECTORY}/THIRD-PARTY")).unwrap();
+            String::from_utf8(file.content.unwrap()).unwrap()
+        };
+        let text = installed();
+        for expected in [
+            "\ntokio ",
+            "\nkube-runtime ",
+            ": zstd/LICENSE\n",
+            ": c_src/mimalloc/",
+            "Apache Kafka\nCopyright",
+        ] {
+            assert!(text.contains(expected), "{expected:?} is missing");
+        }
+        // A workspace member, a macro, and dependencies of tests, build scripts and Windows.
+        for name in [
+            "headwater-log",
+            "serde_derive",
+            "proptest",
+            "cc",
+            "windows-sys",
+        ] {
+            assert!(!text.contains(&format!("\n{name} ")), "{name} is listed");
+        }
+        assert!(text == installed(), "the output is not deterministic");
+    }
+}
