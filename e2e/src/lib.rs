@@ -1,7 +1,7 @@
 //! Promises held against real processes: the vocabulary; the promises are in `tests/`, one a file.
 //!
-//! A test that needs more than the Rust toolchain, or more than a few seconds, runs only with
-//! `HEADWATER_E2E=1` and says so when it does not run; `.ci/run` counts that as a failure.
+//! A test that needs more than the Rust toolchain, or more than a few seconds, is ignored, and its reason says what it
+//! needs. `-- --include-ignored` runs it; a missing tool or variable is then a failure.
 #![allow(clippy::print_stderr, reason = "tests talk to who runs them")]
 
 mod broker;
@@ -12,6 +12,7 @@ mod load;
 mod port;
 mod process;
 mod program;
+mod require;
 mod small_disk;
 mod versitygw;
 
@@ -24,31 +25,13 @@ pub use process::Process;
 pub use program::{
     Program, all_flights, dist_folder, headwater, headwater_at_home, repository, sample_day,
 };
+pub use require::{Tool, kafka_clients, require, require_root, required_path};
 pub use small_disk::SmallDisk;
 pub use versitygw::{Account, BUCKET, Versitygw};
-
-/// Whether everything may run. If not, says what the test would need besides
-/// `HEADWATER_E2E=1`.
-pub fn everything(needs: &str) -> bool {
-    let asked = std::env::var("HEADWATER_E2E").is_ok_and(|value| value == "1");
-    if !asked {
-        eprintln!("not run: needs HEADWATER_E2E=1{needs}");
-    }
-    asked
-}
 
 /// Whether tests run at full length, as `cargo xtask prove` asks with `HEADWATER_EXHAUSTIVE`.
 pub fn is_exhaustive() -> bool {
     std::env::var_os("HEADWATER_EXHAUSTIVE").is_some()
-}
-
-/// Whether this process may mount file systems.
-pub fn is_root() -> bool {
-    let root = rustix::process::geteuid().is_root();
-    if !root {
-        eprintln!("not run: needs root, to mount a small file system");
-    }
-    root
 }
 
 /// A seed from `HEADWATER_SEED`, or a new one; printed, so that a failure can be repeated.

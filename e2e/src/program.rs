@@ -116,14 +116,12 @@ pub fn sample_day() -> PathBuf {
     repository().join("examples/data/flights-2013-01-01.ndjson")
 }
 
-/// The file with all flights of 2013, one record a line, as `HEADWATER_FLIGHTS` names it; without it
-/// a word that what needs all of them does not run.
-pub fn all_flights() -> Option<PathBuf> {
-    let given = std::env::var_os("HEADWATER_FLIGHTS").map(PathBuf::from);
-    if given.is_none() {
-        eprintln!("not run: needs the whole file of flights, named by HEADWATER_FLIGHTS");
-    }
-    given
+/// The file with all flights of 2013, one record a line. Panics unless `HEADWATER_FLIGHTS` names it.
+pub fn all_flights() -> PathBuf {
+    crate::required_path(
+        "HEADWATER_FLIGHTS",
+        "a file with all flights of 2013, sorted by time, in the format of examples/data/flights-2013-01-01.ndjson",
+    )
 }
 
 /// The top folder of the repository.

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::{Process, everything, free_port};
+use crate::require::find_in_path;
+use crate::{Process, free_port};
 
 /// How it is installed. It needs no C library, so that it can be an image of its own.
 const INSTALL: &str = "CGO_ENABLED=0 go install github.com/versity/versitygw/cmd/versitygw@v1.8.0";
@@ -46,29 +47,18 @@ pub struct Versitygw {
 }
 
 impl Versitygw {
-    /// The program, if everything may run and it is there; otherwise a word about it.
-    pub fn program() -> Option<PathBuf> {
-        if !everything(" and versitygw") {
-            return None;
-        }
+    /// The program that `HEADWATER_VERSITYGW` names, or the one in `PATH`. Panics if there is none.
+    pub fn program() -> PathBuf {
         let given = std::env::var_os("HEADWATER_VERSITYGW").map(PathBuf::from);
-        let path = std::env::var_os("PATH").unwrap_or_default();
-        let mut candidates = given
-            .into_iter()
-            .chain(std::env::split_paths(&path).map(|folder| folder.join("versitygw")));
-        let found = candidates.find(|program| program.is_file());
-        if found.is_none() {
-            eprintln!(
-                "not run: needs versitygw in PATH or named by HEADWATER_VERSITYGW; install it by \
-                 `{INSTALL}`"
-            );
-        }
-        found
+        let found = given.filter(|program| program.is_file());
+        found.or_else(|| find_in_path("versitygw")).unwrap_or_else(|| {
+            panic!("versitygw is neither in PATH nor in HEADWATER_VERSITYGW: install it with `{INSTALL}`")
+        })
     }
 
-    /// Starts a server. `None`, and a word about it, if it may not run or is not there.
-    pub fn start() -> Option<Versitygw> {
-        Some(Versitygw::run(&Versitygw::program()?))
+    /// Starts a server of [`Versitygw::program`].
+    pub fn start() -> Versitygw {
+        Versitygw::run(&Versitygw::program())
     }
 
     /// Starts a server of this program.

@@ -5,16 +5,15 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use headwater_client::types::TopicConfig;
 use headwater_client::{Client, Position, Record, ResetTo};
-use headwater_e2e::{Broker, BrokerOptions, History, SmallDisk, everything, is_root, read_all};
+use headwater_e2e::{Broker, BrokerOptions, History, SmallDisk, read_all, require_root};
 
 const PARTITIONS: u32 = 2;
 const FULL: &str = "STORAGE_FULL";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root"]
 async fn a_full_disk_refuses_loses_nothing_and_recovers() {
-    if !everything(" and root") || !is_root() {
-        return;
-    }
+    require_root();
     let disk = SmallDisk::mount();
     let mut broker = Broker::start_with(BrokerOptions {
         data_dir: Some(disk.path().join("data")),
@@ -103,10 +102,9 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root"]
 async fn groups_commit_on_a_full_disk_until_their_part_of_the_reserve_is_used() {
-    if !everything(" and root") || !is_root() {
-        return;
-    }
+    require_root();
     let disk = SmallDisk::mount();
     let mut settings = SmallDisk::settings();
     // Of which groups have 64 KiB.

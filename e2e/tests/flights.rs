@@ -1,7 +1,6 @@
 //! A file of flights goes in by one command line and comes back by another, line by line.
 //!
-//! The committed day always; all of 2013 (336,776 lines, sorted by time) if `HEADWATER_FLIGHTS` names
-//! the file.
+//! One test takes the committed day, the other all of 2013 (336,776 lines, sorted by time) from `HEADWATER_FLIGHTS`.
 #![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
 
 use std::collections::{HashMap, HashSet};
@@ -21,10 +20,9 @@ fn a_day_of_flights_comes_back_as_it_went_in() {
 }
 
 #[test]
+#[ignore = "needs HEADWATER_FLIGHTS"]
 fn a_year_of_flights_comes_back_as_it_went_in() {
-    if let Some(path) = all_flights() {
-        there_and_back(&path);
-    }
+    there_and_back(&all_flights());
 }
 
 fn there_and_back(path: &Path) {

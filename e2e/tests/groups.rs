@@ -12,7 +12,7 @@ use headwater_client::types::TopicConfig;
 use headwater_client::{
     Admin, Client, GroupConsumer, GroupEvent, Position, ProducerConfig, ProducerRecord,
 };
-use headwater_e2e::{Broker, Process, Program, everything, seed};
+use headwater_e2e::{Broker, Process, Program, seed};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tokio::sync::watch;
@@ -75,10 +75,16 @@ async fn create(client: &Client) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn consumers_and_a_broker_that_are_killed_miss_nothing() {
-    let (consumers, kills) = match everything(" for more than a few") {
-        true => (12, 40),
-        false => (3, 4),
-    };
+    kill_consumers_and_broker(3, 4).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs 12 consumer processes and time for 40 kills"]
+async fn many_consumers_and_a_broker_that_are_killed_miss_nothing() {
+    kill_consumers_and_broker(12, 40).await;
+}
+
+async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
     let mut rng = StdRng::seed_from_u64(seed());
     let folder = tempfile::tempdir().unwrap();
     let mut broker = Broker::start();
@@ -174,10 +180,8 @@ async fn join(client: &Client) -> GroupConsumer {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs time for a session timeout"]
 async fn only_partitions_that_move_stop_and_those_of_the_dead_go_on() {
-    if !everything("") {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     let broker = Broker::start();
     let client = broker.client().await;
@@ -236,13 +240,11 @@ fn cpu_seconds(pid: u32) -> f64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs time for 1,000 groups to join"]
 async fn many_groups_are_measured() {
     const GROUPS_PER_CONNECTION: usize = 50;
     let asked = std::env::var("HEADWATER_GROUPS").ok();
     let groups: usize = asked.map_or(1_000, |groups| groups.parse().expect("a number"));
-    if !everything("") {
-        return;
-    }
     let mut broker = Broker::start();
     let client = broker.client().await;
     create(&client).await;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use headwater_e2e::kubernetes::{expect_intact, produce};
 use headwater_e2e::{
-    Broker, BrokerOptions, Load, everything, free_port, headwater, headwater_at_home, read_all,
+    Broker, BrokerOptions, Load, free_port, headwater, headwater_at_home, read_all,
 };
 use tokio::time::{sleep, timeout};
 
@@ -26,10 +26,8 @@ async fn until(what: &str, holds: impl AsyncFn() -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
 async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_broker() {
-    if !everything("") {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     let [data, tier, secret] = ["data", "tier", "secret"].map(|name| folder.path().join(name));
     let quickstart = [

@@ -1,19 +1,17 @@
 //! grpcurl, with nothing but the address, can do what a simple client does.
-#![allow(clippy::print_stderr, reason = "says what it needs")]
 
 use std::process::{Command, Output};
 
-use headwater_e2e::{Broker, everything};
+use headwater_e2e::{Broker, Tool, require};
 use serde_json::{Value, json};
 
 /// `hello` as JSON carries bytes.
 const HELLO: &str = "aGVsbG8=";
 
 #[test]
+#[ignore = "needs grpcurl"]
 fn grpcurl_works_by_reflection_alone() {
-    if !everything(" and grpcurl") || !installed() {
-        return;
-    }
+    require(&[Tool::Grpcurl]);
     let broker = Broker::start();
 
     let services = text(&grpcurl(&broker, None, "list"));
@@ -87,10 +85,9 @@ message Service { string name = 1; }
 "#;
 
 #[test]
+#[ignore = "needs grpcurl"]
 fn older_clients_find_the_services_too() {
-    if !everything(" and grpcurl") || !installed() {
-        return;
-    }
+    require(&[Tool::Grpcurl]);
     let broker = Broker::start();
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("v1alpha.proto"), V1ALPHA).unwrap();
@@ -105,14 +102,6 @@ fn older_clients_find_the_services_too() {
         text(&answer).contains("headwater.v1.ProducerService"),
         "{answer:?}"
     );
-}
-
-fn installed() -> bool {
-    let there = Command::new("grpcurl").arg("-version").output().is_ok();
-    if !there {
-        eprintln!("not run: needs grpcurl");
-    }
-    there
 }
 
 fn call(broker: &Broker, method: &str, request: &Value) -> Value {

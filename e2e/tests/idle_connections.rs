@@ -7,17 +7,15 @@ use std::process::{Child, Command, Stdio};
 use bytes::Bytes;
 use headwater_client::types::TopicConfig;
 use headwater_client::{Client, Record};
-use headwater_e2e::{Broker, BrokerOptions, everything};
+use headwater_e2e::{Broker, BrokerOptions};
 
 /// What the broker is told to take, and what is tried.
 const ALLOWED: usize = 4_000;
 const TRIED: usize = 5_000;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs thousands of open files, and is slow"]
 async fn idle_connections_are_bounded_and_do_not_stop_those_who_work() {
-    if !everything("") {
-        return;
-    }
     let settings = vec![format!("limits.connections_max={ALLOWED}")];
     let broker = Broker::start_with(BrokerOptions {
         settings,

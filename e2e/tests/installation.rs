@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use headwater_e2e::{dist_folder, everything, is_root, repository};
+use headwater_e2e::{Tool, dist_folder, repository, require, require_root};
 
 /// What every quickstart ends with.
 const QUICKSTART: [&str; 4] = ["quickstart", "--once", "--listen", "127.0.0.1:0"];
@@ -26,7 +26,7 @@ fn run(command: &mut Command) -> String {
 /// The one file of this ending that `cargo xtask dist` has made.
 fn packed(ending: &str) -> PathBuf {
     let folder = dist_folder();
-    let files = std::fs::read_dir(&folder).expect("`cargo xtask dist` has run");
+    let files = std::fs::read_dir(&folder).expect("there are no packages: run `cargo xtask dist`, or set HEADWATER_E2E_DIST to their directory");
     let mut files = files
         .map(|file| file.unwrap().path())
         .filter(|path| path.to_str().unwrap().ends_with(ending));
@@ -53,19 +53,17 @@ fn quickstart_within(root: &Path) {
 }
 
 #[test]
+#[ignore = "needs `cargo xtask dist`"]
 fn the_checksums_hold() {
-    if everything(" and `cargo xtask dist`") {
-        let mut command = Command::new("sha256sum");
-        command.args(["--check", "SHA256SUMS"]);
-        run(command.current_dir(dist_folder()));
-    }
+    let mut command = Command::new("sha256sum");
+    command.arg("--check").arg(packed("SHA256SUMS"));
+    run(command.current_dir(dist_folder()));
 }
 
 #[test]
+#[ignore = "needs root and `cargo xtask dist`"]
 fn the_tarball_runs_in_an_empty_root() {
-    if !everything(", root and `cargo xtask dist`") || !is_root() {
-        return;
-    }
+    require_root();
     let root = tempfile::tempdir().unwrap();
     let mut command = Command::new("tar");
     command.arg("-xzf").arg(packed(".tar.gz"));
@@ -78,10 +76,10 @@ fn the_tarball_runs_in_an_empty_root() {
 }
 
 #[test]
+#[ignore = "needs root, dpkg, systemd-analyze and `cargo xtask dist`"]
 fn the_debian_package_is_installed_runs_and_has_a_sound_unit() {
-    if !everything(", root, dpkg, systemd-analyze and `cargo xtask dist`") || !is_root() {
-        return;
-    }
+    require_root();
+    require(&[Tool::Dpkg, Tool::SystemdAnalyze]);
     let root = tempfile::tempdir().unwrap();
     // What dpkg itself keeps below a root.
     std::fs::create_dir_all(root.path().join("var/lib/dpkg/updates")).unwrap();
@@ -134,10 +132,9 @@ fn forget_our_crates() {
 }
 
 #[test]
+#[ignore = "needs git"]
 fn cargo_installs_it_from_the_repository() {
-    if !everything(" and git") {
-        return;
-    }
+    require(&[Tool::Git]);
     let folder = tempfile::tempdir().unwrap();
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     let url = format!("file://{}", repository().display());

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use headwater_client::types::{Durability, TopicConfig};
 use headwater_client::{ProducerConfig, ProducerRecord};
-use headwater_e2e::{Broker, Load, everything, is_exhaustive, read_all, seed};
+use headwater_e2e::{Broker, Load, is_exhaustive, read_all, seed};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -18,18 +18,16 @@ async fn a_few_kills_under_load_lose_and_duplicate_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs time for 30 broker restarts under load"]
 async fn many_kills_under_load_lose_and_duplicate_nothing() {
-    if everything("") {
-        let kills = if is_exhaustive() { 100 } else { 30 };
-        kill_under_load(kills, Durability::Fsync).await;
-    }
+    let kills = if is_exhaustive() { 100 } else { 30 };
+    kill_under_load(kills, Durability::Fsync).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs time for 20 broker restarts under load"]
 async fn kills_lose_nothing_in_class_replicated_either() {
-    if everything("") {
-        kill_under_load(20, Durability::Replicated).await;
-    }
+    kill_under_load(20, Durability::Replicated).await;
 }
 
 async fn kill_under_load(kills: u32, durability: Durability) {
@@ -85,20 +83,18 @@ async fn kill_under_load(kills: u32, durability: Durability) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs 1 GiB of disk space and a release build"]
 async fn a_killed_broker_with_a_gibibyte_is_back_within_a_second() {
-    if everything("") {
-        let took = restart_with_a_gibibyte(Durability::Fsync).await;
-        assert!(took < Duration::from_secs(1), "took {took:?}");
-    }
+    let took = restart_with_a_gibibyte(Durability::Fsync).await;
+    assert!(took < Duration::from_secs(1), "took {took:?}");
 }
 
 /// All of the gibibyte is above the sync mark: it is verified, synced and read again from the
 /// medium before anything is served, so the bound is the disk's.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs 1 GiB of disk space"]
 async fn a_killed_broker_with_an_unsynced_gibibyte_comes_back() {
-    if everything("") {
-        restart_with_a_gibibyte(Durability::Replicated).await;
-    }
+    restart_with_a_gibibyte(Durability::Replicated).await;
 }
 
 async fn restart_with_a_gibibyte(durability: Durability) -> Duration {

@@ -1,5 +1,4 @@
 //! A client in Python, made from the contract with every option at its default, reads more than gRPC takes in one message.
-#![allow(clippy::print_stderr, reason = "says what it needs")]
 
 use std::path::Path;
 use std::process::Command;
@@ -7,7 +6,7 @@ use std::process::Command;
 use futures::future::try_join_all;
 use headwater_client::types::TopicConfig;
 use headwater_client::{Client, Compression, ProducerConfig, ProducerRecord};
-use headwater_e2e::{Broker, everything, repository};
+use headwater_e2e::{Broker, Tool, repository, require};
 use sha2::{Digest as _, Sha256};
 
 const TOPIC: &str = "orders";
@@ -54,22 +53,10 @@ fn python(folder: &Path, words: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-fn installed() -> bool {
-    let there = Command::new("python3")
-        .args(["-c", "import grpc_tools"])
-        .output();
-    let there = there.is_ok_and(|output| output.status.success());
-    if !there {
-        eprintln!("not run: needs python3 with grpcio-tools");
-    }
-    there
-}
-
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs python3 with grpcio-tools"]
 async fn a_stock_client_reads_a_topic_of_twenty_mebibytes() {
-    if !everything(" and python3 with grpcio-tools") || !installed() {
-        return;
-    }
+    require(&[Tool::GrpcioTools]);
     let made = tempfile::tempdir().unwrap();
     let into = |option: &str| format!("--{option}={}", made.path().display());
     let (messages, services) = (into("python_out"), into("grpc_python_out"));

@@ -229,7 +229,7 @@ fn variables_of_others_are_left_alone() {
         ("HEADWATER_ENDPOINT", "localhost:7650"),
         ("HEADWATER_CONFIG", "broker.yaml"),
         ("HEADWATER_LOG", "debug"),
-        ("HEADWATER_E2E", "1"),
+        ("HEADWATER_E2E_TAG", "1"),
         ("HEADWATER_SERVICE_HOST", "10.0.0.1"),
         ("HEADWATER_SERVICE_PORT", "7650"),
         ("HEADWATER_SERVICE_PORT_CLIENT", "7650"),

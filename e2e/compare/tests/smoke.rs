@@ -1,9 +1,9 @@
 //! The comparison works, from the peers' registries to the document: a short S1 of all three systems.
-#![allow(clippy::print_stderr, reason = "the test says if it did not run")]
 
 use std::path::Path;
 use std::process::Command;
 
+use headwater_e2e::{Tool, require};
 use serde_json::Value;
 
 const SYSTEMS: [&str; 3] = ["Headwater, replicated", "Kafka", "NATS"];
@@ -19,10 +19,9 @@ const FIGURES: [&str; 7] = [
 ];
 
 #[test]
+#[ignore = "needs a JDK, Maven, Go, taskset and two cores"]
 fn a_short_bulk_produce_of_all_systems_has_every_figure_and_is_verified() {
-    if !headwater_e2e::everything(", a JDK, Maven, Go, taskset and two cores") {
-        return;
-    }
+    require(&[Tool::Java, Tool::Maven, Tool::Go, Tool::Taskset]);
     let folder = tempfile::tempdir().expect("a temporary folder");
     let output = Command::new(env!("CARGO_BIN_EXE_headwater-compare"))
         .args(["--quick", "--only", "S1", "--no-floors", "--output"])

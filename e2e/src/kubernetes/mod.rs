@@ -50,7 +50,7 @@ pub use self::storage::Growth;
 pub use self::versitygw::ObjectStorage;
 
 use self::settings::Settings;
-use crate::everything;
+use crate::{Tool, require};
 
 /// Where the chart is installed and Clusters are. It enforces restricted Pod Security.
 pub const NAMESPACE: &str = "headwater";
@@ -95,28 +95,26 @@ const BEGUN: u8 = 1;
 const DONE: u8 = 2;
 
 impl Kubernetes {
-    /// Waits until no other test runs, with the chart installed. `None`, and a word about it, if not
-    /// everything may run; `needs` is what the test needs besides.
-    pub async fn start(needs: &str) -> Option<Kubernetes> {
-        Kubernetes::take(SIDE_BY_SIDE, needs).await
+    /// Waits until no other test runs, with the chart installed.
+    pub async fn start() -> Kubernetes {
+        Kubernetes::take(SIDE_BY_SIDE).await
     }
 
     /// The same for a test that runs beside others: it leaves the operator, the chart and their resources alone.
-    pub async fn share(needs: &str) -> Option<Kubernetes> {
-        Kubernetes::take(1, needs).await
+    pub async fn share() -> Kubernetes {
+        Kubernetes::take(1).await
     }
 
-    async fn take(turns: u32, needs: &str) -> Option<Kubernetes> {
-        let all = " on a Kubernetes, kubectl, helm, and an image made by `cargo xtask image`";
-        if !everything(&format!("{all}{needs}")) {
-            return None;
-        }
+    async fn take(turns: u32) -> Kubernetes {
+        require(&[Tool::Kubectl, Tool::Helm]);
         let turn = TURNS.acquire_many(turns).await.expect("it is never closed");
         let _preparing = PREPARING.lock().await;
         // Another test may have installed it already, which is as well.
         let _ = rustls::crypto::ring::default_provider().install_default();
         // A client belongs to the runtime that made it, so each test has its own.
-        let client = Client::try_default().await.expect("there is a kubeconfig");
+        let client = Client::try_default()
+            .await
+            .expect("there is no Kubernetes: set KUBECONFIG, or run `kind create cluster`");
         let kube = Kubernetes {
             client,
             settings: Settings::get(),
@@ -125,7 +123,7 @@ impl Kubernetes {
         };
         kube.prepare().await;
         kube.install();
-        Some(kube)
+        kube
     }
 
     /// Loads the image and makes an empty namespace, once in a process.

@@ -13,22 +13,18 @@ pub struct ApiOutage {
 }
 
 impl ApiOutage {
-    /// From `HEADWATER_E2E_API_STOP` and `HEADWATER_E2E_API_START`; says so if they are not set.
-    pub fn from_env() -> Option<ApiOutage> {
-        let stop = set("HEADWATER_E2E_API_STOP");
-        let start = set("HEADWATER_E2E_API_START");
-        let (Some(stop), Some(start)) = (stop, start) else {
-            eprintln!(
-                "not run: needs commands that stop and start the API server in \
-                 HEADWATER_E2E_API_STOP and HEADWATER_E2E_API_START"
-            );
-            return None;
+    /// Panics unless `HEADWATER_E2E_API_STOP` and `HEADWATER_E2E_API_START` are set.
+    pub fn from_env() -> ApiOutage {
+        let command = |variable: &str, action: &str| {
+            set(variable).unwrap_or_else(|| {
+                panic!("set {variable} to a shell command that {action} the API server")
+            })
         };
-        Some(ApiOutage {
-            start,
+        ApiOutage {
+            stop: command("HEADWATER_E2E_API_STOP", "stops"),
+            start: command("HEADWATER_E2E_API_START", "starts"),
             under_way: false,
-            stop,
-        })
+        }
     }
 
     /// Takes the API server away.

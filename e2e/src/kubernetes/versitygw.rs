@@ -22,10 +22,9 @@ pub struct ObjectStorage {
 }
 
 impl Kubernetes {
-    /// Starts a server, as restricted as Pod Security can be, and waits for it. `None`, and a word
-    /// about it, if versitygw is not there to make an image of.
-    pub async fn object_storage(&self) -> Option<ObjectStorage> {
-        let program = std::fs::read(Versitygw::program()?).expect("the program can be read");
+    /// Starts a server, as restricted as Pod Security can be, and waits for it.
+    pub async fn object_storage(&self) -> ObjectStorage {
+        let program = std::fs::read(Versitygw::program()).expect("the program can be read");
         let image = pack(NAME, &program);
         let archive = tempfile::NamedTempFile::new().expect("a temporary file");
         std::fs::write(archive.path(), &image.bytes).expect("a temporary file can be written");
@@ -39,7 +38,7 @@ impl Kubernetes {
         let applied = self.apply(NAMESPACE, &manifests).await;
         applied.expect("restricted Pod Security allows it");
         self.available(NAME).await;
-        Some(storage)
+        storage
     }
 
     /// Deletes the server with all objects.

@@ -7,26 +7,25 @@ pub(crate) mod operation;
 mod planner;
 pub(crate) mod records;
 
-use headwater_e2e::{everything, seed};
+use headwater_e2e::seed;
 
 use self::fleet::Fleet;
 use self::planner::{DECK, Planner};
 use self::records::Records;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs several broker processes under load, and is slow"]
 async fn random_operations_lose_no_record() {
     run(false).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs several broker processes under load, and is slow"]
 async fn random_operations_lose_no_record_with_a_tier() {
     run(true).await;
 }
 
 async fn run(has_tier: bool) {
-    if !everything("") {
-        return;
-    }
     let operations = std::env::var("HEADWATER_OPERATIONS").map_or(DECK.len(), |text| {
         text.parse().expect("HEADWATER_OPERATIONS is a number")
     });

@@ -1,7 +1,7 @@
 //! A cluster is rebuilt with the same secret at the address of the old broker 1, while old brokers still run.
 
 use headwater_client::types::TopicConfig;
-use headwater_e2e::{Broker, BrokerOptions, everything, free_port};
+use headwater_e2e::{Broker, BrokerOptions, free_port};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::quorum::{await_voters, eventually, set};
@@ -24,10 +24,8 @@ async fn cluster_without_broker_1() -> (Cluster, BrokerOptions) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs broker processes of two clusters, and is slow"]
 async fn brokers_of_another_cluster_are_rejected() {
-    if !everything("") {
-        return;
-    }
     let (old, options) = cluster_without_broker_1().await;
     let first = Broker::start_with(options);
     let mut options = old.brokers[&2].options().clone();
@@ -51,10 +49,8 @@ async fn brokers_of_another_cluster_are_rejected() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs broker processes of two clusters, and is slow"]
 async fn a_wiped_broker_that_forms_a_new_cluster_stops() {
-    if !everything("") {
-        return;
-    }
     let (old, options) = cluster_without_broker_1().await;
     let mut wiped = Broker::start_with(options);
     signal_all(&old, Signal::CONT);

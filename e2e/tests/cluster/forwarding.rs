@@ -1,7 +1,7 @@
 //! Forwarded batches that use up the leader's memory do not block the replication that frees it.
 
 use headwater_client::types::TopicConfig;
-use headwater_e2e::{BrokerOptions, everything, free_port, headwater, start_cluster};
+use headwater_e2e::{BrokerOptions, free_port, headwater, start_cluster};
 
 use crate::quorum::{await_voters, eventually};
 
@@ -9,10 +9,8 @@ const PRODUCERS_PER_FOLLOWER: usize = 3;
 const PRODUCE: &str = "perf produce --topic t --record-size 64KiB --count 300 --warm-up 0s";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
 async fn producing_through_both_followers_does_not_deadlock() {
-    if !everything("") {
-        return;
-    }
     // Nothing listens at the advertised ports, so clients stay with their first broker.
     let options = |_| BrokerOptions {
         settings: vec![

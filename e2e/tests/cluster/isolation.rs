@@ -6,7 +6,7 @@ use std::time::Duration;
 use headwater_client::types::{BrokerState, TopicConfig};
 use headwater_client::{Client, ClientConfig, Position, ProducerConfig, ProducerRecord};
 use headwater_e2e::{
-    Broker, BrokerOptions, Process, everything, free_port, headwater, start_cluster,
+    Broker, BrokerOptions, Process, Tool, free_port, headwater, require, start_cluster,
 };
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
@@ -84,10 +84,9 @@ async fn leaders(client: &Client) -> Vec<i32> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kcat"]
 async fn clients_leave_an_isolated_broker() {
-    if !everything(" and kcat") {
-        return;
-    }
+    require(&[Tool::Kcat]);
     let link = watch::Sender::new(true);
     let (brokers, _secret, kafka) = start(link.subscribe()).await;
     // Each client knows only the third broker, and has its own connections.
@@ -152,10 +151,9 @@ async fn create_topic(client: &Client) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kcat"]
 async fn a_lone_survivor_stays_ready_and_serves_reads() {
-    if !everything(" and kcat") {
-        return;
-    }
+    require(&[Tool::Kcat]);
     let options = BrokerOptions::default();
     let (mut brokers, _secret) = start_cluster(vec![options; 3]);
     let kafka = free_port();

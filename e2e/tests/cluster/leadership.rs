@@ -6,7 +6,7 @@ use bytes::Bytes;
 use headwater_client::types::{Partition, TopicConfig};
 use headwater_client::{Client, Record};
 use headwater_e2e::{
-    BrokerOptions, History, SmallDisk, everything, headwater, is_root, read_all, start_cluster,
+    BrokerOptions, History, SmallDisk, headwater, read_all, require_root, start_cluster,
 };
 
 use crate::stage::Cluster;
@@ -42,10 +42,9 @@ async fn append_to_each(client: &Client, history: &mut History, round: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root"]
 async fn a_broker_with_a_full_disk_hands_over_and_rejoins() {
-    if !everything(" and root") || !is_root() {
-        return;
-    }
+    require_root();
     let disk = SmallDisk::mount();
     let small = BrokerOptions {
         data_dir: Some(disk.path().join("data")),
@@ -78,10 +77,8 @@ async fn a_broker_with_a_full_disk_hands_over_and_rejoins() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
 async fn a_restarted_broker_leads_its_preferred_partitions_again() {
-    if !everything("") {
-        return;
-    }
     let mut cluster = Cluster::start(3).await;
     let client = cluster.client().await;
     let mut history = History::default();

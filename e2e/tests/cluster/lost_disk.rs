@@ -2,17 +2,15 @@
 
 use std::time::Instant;
 
-use headwater_e2e::{Broker, everything, headwater};
+use headwater_e2e::{Broker, headwater};
 
 use crate::stage::Cluster;
 
 const RECORD_BYTES: u64 = 16 << 10;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs several broker processes and gibibytes of disk space"]
 async fn one_command_restores_the_replicas_of_a_lost_disk() {
-    if !everything("") {
-        return;
-    }
     let gib: u64 = std::env::var("HEADWATER_LOST_GIB").map_or(1, |text| {
         text.parse().expect("HEADWATER_LOST_GIB is a number")
     });

@@ -30,7 +30,7 @@ use std::time::{Duration, Instant};
 use checker::Promises;
 use fault::Fault;
 use headwater_client::Client;
-use headwater_e2e::{everything, read_all, seed};
+use headwater_e2e::{read_all, seed};
 use load::Load;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
@@ -40,25 +40,37 @@ use stage::Cluster;
 const FAULTS: usize = 6;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a broker process under load, and is slow"]
 async fn one_broker_keeps_what_it_has_acknowledged() {
-    if everything("") {
-        keeps_what_it_has_acknowledged(1).await;
-    }
+    keeps_what_it_has_acknowledged(1).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
 async fn three_brokers_keep_what_they_have_acknowledged() {
-    if everything("") {
-        keeps_what_it_has_acknowledged(3).await;
-    }
+    keeps_what_it_has_acknowledged(3).await;
 }
 
 /// As for an update: each broker is asked to stop, and starts again.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
 async fn a_rolling_restart_fails_no_record() {
-    if !everything("") {
-        return;
+    rolling_restart().await;
+}
+
+mod long {
+    use std::time::Duration;
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs three broker processes, a release build and an idle machine"]
+    async fn a_rolling_restart_delays_no_record_by_a_second() {
+        let longest = super::rolling_restart().await;
+        assert!(longest < Duration::from_secs(1), "a gap of {longest:?}");
     }
+}
+
+/// Returns the longest gap between acknowledgements.
+async fn rolling_restart() -> Duration {
     let mut rng = StdRng::seed_from_u64(seed());
     let mut cluster = Cluster::start(3).await;
     let client = cluster.client().await;
@@ -75,10 +87,7 @@ async fn a_rolling_restart_fails_no_record() {
     let promises = load.finish().await;
     let longest = promises.silences(&began).into_iter().max().unwrap();
     kept(&cluster, &client, promises, &began).await;
-    // The bound needs an idle machine: `cargo xtask prove` runs one test at a time.
-    if headwater_e2e::is_exhaustive() {
-        assert!(longest < Duration::from_secs(1), "a gap of {longest:?}");
-    }
+    longest
 }
 
 async fn keeps_what_it_has_acknowledged(brokers: usize) {

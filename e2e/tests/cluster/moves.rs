@@ -5,9 +5,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use headwater_client::Record;
-use headwater_e2e::{
-    Broker, BrokerOptions, Process, Program, everything, headwater, read_all, start_cluster,
-};
+use headwater_e2e::{Broker, BrokerOptions, Process, Program, headwater, read_all, start_cluster};
 use rand::RngCore as _;
 
 const RECORD_BYTES: usize = 256 << 10;
@@ -28,10 +26,8 @@ fn create_topic(broker: &Broker, on: i32) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs several broker processes, and is slow"]
 async fn a_move_obeys_its_rate_limit() {
-    if !everything("") {
-        return;
-    }
     let options = BrokerOptions {
         settings: vec!["replication.move_bytes_per_second=1MiB".to_owned()],
         ..BrokerOptions::default()
@@ -59,10 +55,8 @@ async fn a_move_obeys_its_rate_limit() {
 }
 
 #[test]
+#[ignore = "needs several broker processes, and is slow"]
 fn waiting_for_a_move_names_the_broker_that_is_down() {
-    if !everything("") {
-        return;
-    }
     let (mut brokers, _secret) = start_cluster(vec![BrokerOptions::default(); 3]);
     create_topic(&brokers[0], 3);
     assert!(brokers[2].stop().success());

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use headwater_e2e::{Broker, everything, headwater};
+use headwater_e2e::{Broker, headwater};
 use serde_json::Value;
 
 use crate::fixture::{health, json, run, start, wait_for, wait_until_live};
@@ -56,10 +56,8 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
+#[ignore = "needs several broker processes, and is slow"]
 fn a_replica_that_moves_away_and_back_copies_the_log_again() {
-    if !everything("") {
-        return;
-    }
     let (brokers, _secret) = start(3, &[]);
     let first = &brokers[0];
     run(
@@ -77,10 +75,8 @@ fn a_replica_that_moves_away_and_back_copies_the_log_again() {
 }
 
 #[test]
+#[ignore = "needs several broker processes, and is slow"]
 fn one_restored_disk_erases_nothing_on_the_others() {
-    if !everything("") {
-        return;
-    }
     let (mut brokers, _secret) = start(3, &[]);
     run(&brokers[0], "topic create t --partitions 1");
     run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
@@ -116,10 +112,8 @@ fn one_restored_disk_erases_nothing_on_the_others() {
 }
 
 #[test]
+#[ignore = "needs several broker processes, and is slow"]
 fn deleted_records_stay_deleted_after_a_failover() {
-    if !everything("") {
-        return;
-    }
     let (mut brokers, _secret) = start(3, &[]);
     run(&brokers[0], "topic create t --partitions 1");
     run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
@@ -131,10 +125,8 @@ fn deleted_records_stay_deleted_after_a_failover() {
 }
 
 #[test]
+#[ignore = "needs several broker processes, and is slow"]
 fn a_former_leader_rejoins_after_an_unclean_election_below_its_log_start() {
-    if !everything("") {
-        return;
-    }
     // Brokers 1 to 3 keep the quorum's majority.
     let (mut brokers, _secret) = start(5, &[]);
     run(
@@ -160,10 +152,8 @@ fn a_former_leader_rejoins_after_an_unclean_election_below_its_log_start() {
 }
 
 #[test]
+#[ignore = "needs several broker processes, and is slow"]
 fn a_returning_replica_drops_records_that_differ_from_the_tier() {
-    if !everything("") {
-        return;
-    }
     let tier = tempfile::tempdir_in("/dev/shm").unwrap();
     let url = format!("tier.url=fs://{}", tier.path().display());
     let settings = [
@@ -200,10 +190,8 @@ fn a_returning_replica_drops_records_that_differ_from_the_tier() {
 }
 
 #[test]
+#[ignore = "needs several broker processes, and is slow"]
 fn records_that_the_leader_has_replaced_are_kept_until_the_loss_is_accepted() {
-    if !everything("") {
-        return;
-    }
     let (mut brokers, _secret) = start(5, &[]);
     run(
         &brokers[0],

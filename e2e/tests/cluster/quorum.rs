@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use headwater_e2e::{Broker, BrokerOptions, everything, free_port};
+use headwater_e2e::{Broker, BrokerOptions, free_port};
 
 use crate::stage::Cluster;
 
@@ -38,10 +38,8 @@ fn change_internal_port(broker: &mut Broker) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
 async fn a_stopping_leader_transfers_the_quorum_and_returns_on_another_port() {
-    if !everything("") {
-        return;
-    }
     let mut cluster = Cluster::start(3).await;
     await_voters(&cluster.brokers[&1], &[1, 2, 3]).await;
     let id = cluster.quorum_leader().await;

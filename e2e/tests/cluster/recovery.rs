@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use headwater_e2e::{Broker, everything, headwater, read_all};
+use headwater_e2e::{Broker, headwater, read_all};
 
 use crate::fixture::{health, json, run, start, wait_for, wait_until_live};
 
@@ -29,10 +29,8 @@ async fn in_sync(broker: &Broker, count: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
 async fn a_broker_with_a_damaged_log_or_vote_rejoins_with_its_partitions() {
-    if !everything("") {
-        return;
-    }
     let (mut brokers, _secret) = start(3, &[]);
     run(
         &brokers[0],
@@ -54,10 +52,8 @@ async fn a_broker_with_a_damaged_log_or_vote_rejoins_with_its_partitions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
 async fn one_survivor_of_three_becomes_a_whole_cluster_again() {
-    if !everything("") {
-        return;
-    }
     let tier = tempfile::tempdir().unwrap();
     let url = format!("fs://{}", tier.path().display());
     let settings = [

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use headwater_e2e::{BrokerOptions, everything, headwater, start_cluster};
+use headwater_e2e::{BrokerOptions, headwater, start_cluster};
 
 /// Repeats a command until its output contains `expected`. Returns whether it succeeded then.
 fn shows(endpoint: &str, line: &str, expected: &str) -> bool {
@@ -18,10 +18,8 @@ fn shows(endpoint: &str, line: &str, expected: &str) -> bool {
 }
 
 #[test]
+#[ignore = "needs three broker processes, and is slow"]
 fn one_broker_reports_on_all_and_names_those_that_are_down() {
-    if !everything("") {
-        return;
-    }
     let tier = tempfile::tempdir().unwrap();
     let options = BrokerOptions {
         settings: vec![

@@ -1,14 +1,10 @@
 //! The tier keeps working after a broker is retired.
 
-use headwater_e2e::everything;
-
 use crate::fixture::{health, restart, run, start, wait_for};
 
 #[test]
+#[ignore = "needs several broker processes, and is slow"]
 fn brokers_that_restart_after_a_decommission_keep_the_tier() {
-    if !everything("") {
-        return;
-    }
     let tier = tempfile::tempdir().unwrap();
     let url = format!("tier.url=fs://{}", tier.path().display());
     let (mut brokers, _secret) = start(2, &[&url]);

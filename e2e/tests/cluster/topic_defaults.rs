@@ -1,6 +1,6 @@
 //! Topic defaults change only when every broker is configured with the new values.
 
-use headwater_e2e::{Broker, everything};
+use headwater_e2e::Broker;
 
 use crate::fixture::{health, restart, run, start, wait_for, wait_until_live};
 
@@ -13,10 +13,8 @@ fn keeps_forever(broker: &Broker) -> bool {
 }
 
 #[test]
+#[ignore = "needs three broker processes, and is slow"]
 fn topic_defaults_change_only_when_all_brokers_agree() {
-    if !everything("") {
-        return;
-    }
     let (mut brokers, _secret) = start(3, &["topics.retention_time=forever"]);
     run(&brokers[0], "topic create t --partitions 1");
     assert!(keeps_forever(&brokers[0]));

@@ -30,14 +30,13 @@ const REPORTS: [&str; 10] = [
 
 mod long {
     #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs the programs of the last release in HEADWATER_RELEASED"]
     async fn three_released_brokers_upgrade_one_at_a_time() {
-        if !headwater_e2e::everything("") {
-            return;
-        }
-        match std::env::var_os("HEADWATER_RELEASED") {
-            Some(released) => super::upgrade(released.into()).await,
-            None => eprintln!("not run: needs HEADWATER_RELEASED"),
-        }
+        let released = headwater_e2e::required_path(
+            "HEADWATER_RELEASED",
+            "a directory with the programs of the last release, or run `cargo xtask prove upgrade`",
+        );
+        super::upgrade(released).await;
     }
 }
 

@@ -31,10 +31,10 @@ macro_rules! matrix {
     )*};
     (@tests $($scenario:ident)*) => {$(
         #[tokio::test(flavor = "multi_thread")]
+        #[ignore = "needs the clients that clients/kafka/install installs"]
         async fn $scenario() {
-            if headwater_e2e::everything(", and what clients/kafka/install installs") {
-                scenarios::$scenario(&CLIENT).await;
-            }
+            headwater_e2e::kafka_clients();
+            scenarios::$scenario(&CLIENT).await;
         }
     )*};
 }

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use headwater_e2e::{BrokerOptions, Program, everything, free_port, sample_day, start_cluster};
+use headwater_e2e::{BrokerOptions, Program, Tool, free_port, require, sample_day, start_cluster};
 
 /// Each command, and a part of its output. Bytes are base64 for grpcurl: `bWlsaw==` is `milk`.
 const TOUR: [(&str, &str); 15] = [
@@ -47,10 +47,9 @@ const TOUR: [(&str, &str); 15] = [
 ];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kcat and grpcurl"]
 async fn a_broker_that_leads_nothing_serves_the_tour() {
-    if !everything(", kcat and grpcurl") {
-        return;
-    }
+    require(&[Tool::Kcat, Tool::Grpcurl]);
     let listeners = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));
     let (brokers, _secret) = start_cluster(listeners.iter().map(|listener| BrokerOptions {
         settings: vec![

@@ -10,10 +10,9 @@ use crate::job::{Job, QUICK_JVM, java, kcat, lines, properties};
 use crate::servers::Headwater;
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn a_file_is_copied_across_restarts_of_broker_and_worker() {
-    if !crate::is_enabled() {
-        return;
-    }
+    crate::require_installed();
     let mut headwater = Headwater::start(&[]);
     headwater.create("lines", 1);
     let folder = tempfile::tempdir().unwrap();

@@ -18,10 +18,9 @@ const RECORDS: u64 = WARM_UP + MEASURED + 10 * RATE;
 const WARM_UP_READS: usize = 2;
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn headwater_needs_less_cpu_and_memory_than_kafka() {
-    if !crate::is_enabled() {
-        return;
-    }
+    crate::require_installed();
     for (durability, flush) in [("replicated", ""), ("fsync", "--config flush.messages=1")] {
         let headwater = Headwater::start(&[&format!("topics.durability={durability}")]);
         let ours = measure(&headwater.bootstrap, headwater.broker.pid(), "");

@@ -27,10 +27,9 @@ fn differs(client: &str, step: &str) -> bool {
 }
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn only_the_documented_answers_differ() {
-    if !crate::is_enabled() {
-        return;
-    }
+    crate::require_installed();
     let apache = Apache::start(QUICK_JVM);
     let headwater =
         Headwater::start(&["topics.auto_create=true", "groups.first_rebalance_delay=0s"]);

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use headwater_e2e::Process;
+use headwater_e2e::{Process, kafka_clients};
 use tempfile::TempDir;
 
 /// How long a program may take for one step.
@@ -15,15 +15,6 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Lines of each output that a failed test shows.
 const LINES_SHOWN: usize = 40;
 
-/// The folder that the scripts in `clients/kafka` install into.
-pub(crate) fn installed() -> PathBuf {
-    let variable = |name| std::env::var_os(name).map(PathBuf::from);
-    variable("HEADWATER_KAFKA_CLIENTS").unwrap_or_else(|| {
-        let cache = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
-        cache.expect("HOME is set").join("headwater-kafka-clients")
-    })
-}
-
 /// JVM options for a fast start.
 pub(crate) const QUICK_JVM: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 
@@ -31,7 +22,7 @@ pub(crate) const QUICK_JVM: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 pub(crate) fn java(options: &str, line: &str) -> Command {
     let mut command = Command::new("java");
     command
-        .env("CLASSPATH", installed().join("apache/*"))
+        .env("CLASSPATH", kafka_clients().join("apache/*"))
         .arg("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
         .args(options.split_whitespace())
         .args(line.split_whitespace());

@@ -13,6 +13,12 @@ mod streams;
 mod suites;
 mod tools;
 
-fn is_enabled() -> bool {
-    headwater_e2e::everything(", clients/kafka/install and clients/kafka/install-proofs")
+/// Panics unless both installation scripts have run.
+fn require_installed() {
+    let suite = headwater_e2e::kafka_clients().join("librdkafka/tests/test-runner");
+    assert!(
+        suite.is_file(),
+        "{} is missing: run clients/kafka/install-proofs",
+        suite.display()
+    );
 }

@@ -14,10 +14,9 @@ const EAGER: &str = "
     plugin.discovery = service_load";
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
-    if !crate::is_enabled() {
-        return;
-    }
+    crate::require_installed();
     let (apache, mut headwater) = (Apache::start(QUICK_JVM), Headwater::start(&[]));
     let (old, new) = (&apache.bootstrap, &headwater.bootstrap.clone());
     let consume = |bootstrap| {

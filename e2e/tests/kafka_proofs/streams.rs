@@ -12,10 +12,9 @@ const OUTPUT: &str = "streams-wordcount-output";
 const LINES: i64 = 100;
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn counts_survive_a_killed_broker_and_a_killed_application_without_its_state() {
-    if !crate::is_enabled() {
-        return;
-    }
+    crate::require_installed();
     let mut headwater = Headwater::start(&[]);
     headwater.create(INPUT, 2);
     headwater.create(OUTPUT, 1);

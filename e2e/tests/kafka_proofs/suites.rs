@@ -9,9 +9,9 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use headwater_e2e::{BrokerOptions, free_port, repository, start_cluster};
+use headwater_e2e::{BrokerOptions, free_port, kafka_clients, repository, start_cluster};
 
-use crate::job::{Job, installed, properties};
+use crate::job::{Job, properties};
 
 /// The tests mostly wait.
 const PARALLEL: usize = 8;
@@ -19,14 +19,13 @@ const PARALLEL: usize = 8;
 const TEST_TIME_MAX: Duration = Duration::from_secs(1200);
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn franz_go() {
-    if !crate::is_enabled() {
-        return;
-    }
+    crate::require_installed();
     let command = |bootstrap: &str, argument: &str| {
-        let mut command = Command::new(installed().join("kgo/tests"));
+        let mut command = Command::new(kafka_clients().join("kgo/tests"));
         command
-            .current_dir(installed().join("kgo/sources"))
+            .current_dir(kafka_clients().join("kgo/sources"))
             .args(["-test.v", "-test.timeout=5m", argument])
             .env("KGO_SEEDS", bootstrap)
             .env("KGO_TEST_RECORDS", "10000")
@@ -44,11 +43,10 @@ fn franz_go() {
 }
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn librdkafka() {
-    if !crate::is_enabled() {
-        return;
-    }
-    let folder = installed().join("librdkafka/tests");
+    crate::require_installed();
+    let folder = kafka_clients().join("librdkafka/tests");
     // Tests are numbered by their files. Those from 0155 on are for share groups or a mock broker.
     let names = fs::read_dir(&folder)
         .unwrap()

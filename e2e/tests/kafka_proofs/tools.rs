@@ -33,17 +33,17 @@ const STEPS: [(&str, &str, &str); 13] = [
 ];
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn against_headwater() {
-    if crate::is_enabled() {
-        check(&Headwater::start(&[]).bootstrap);
-    }
+    crate::require_installed();
+    check(&Headwater::start(&[]).bootstrap);
 }
 
 #[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn against_apache_kafka() {
-    if crate::is_enabled() {
-        check(&Apache::start(QUICK_JVM).bootstrap);
-    }
+    crate::require_installed();
+    check(&Apache::start(QUICK_JVM).bootstrap);
 }
 
 fn check(bootstrap: &str) {

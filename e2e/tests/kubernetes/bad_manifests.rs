@@ -170,10 +170,9 @@ const TOPICS: &[(&str, &str, Said)] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn bad_clusters_are_refused_or_say_what_to_change() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     // All at once, for each takes a while to fail.
     for (name, spec, said) in CLUSTERS {
         expect(
@@ -194,10 +193,9 @@ async fn bad_clusters_are_refused_or_say_what_to_change() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn bad_topics_are_refused_or_say_what_to_change() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     kube.shared().await;
     for (name, spec, said) in TOPICS {
         expect(name, kube.apply(NAMESPACE, &topic(name, spec)).await, said);
@@ -235,10 +233,9 @@ fn expect(name: &str, applied: Result<(), Refusal>, said: &Said) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_bad_topic_is_good_again_when_it_is_corrected() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     kube.shared().await;
     let of = |more: &str| {
         topic(
@@ -267,10 +264,9 @@ async fn a_bad_topic_is_good_again_when_it_is_corrected() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_cluster_recovers_from_every_bad_change_by_a_good_one() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     let good = "{storage: {size: 1Gi}}";
     let with = |more: &str| cluster("mended", &format!("{{storage: {{size: 1Gi}}, {more}}}"));
     // With no broker to ask, one that cannot start says why in its last words.

@@ -11,10 +11,9 @@ use kube::core::params::DeleteParams;
 const PARTITIONS: u32 = 3;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     kube.start_cluster("deleted", "{storage: {size: 1Gi}}")
         .await;
     let spec = format!("{{clusterRef: {{name: deleted}}, partitions: {PARTITIONS}}}");

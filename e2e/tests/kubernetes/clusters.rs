@@ -38,10 +38,9 @@ fn full(name: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     let spec = "{storage: {size: 1Gi}}";
     let history = start(&kube, "again", spec).await;
     let id = kube.cluster_id("again").await;
@@ -75,10 +74,9 @@ async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_cluster_with_policy_delete_leaves_neither_claim_nor_secret() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     let spec = "{storage: {size: 1Gi}, deletionPolicy: Delete}";
     start(&kube, "dropped", spec).await;
     let resource: Cluster = kube.get(NAMESPACE, "dropped").await;
@@ -95,10 +93,9 @@ async fn a_cluster_with_policy_delete_leaves_neither_claim_nor_secret() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     let history = start(&kube, "changed", "{storage: {size: 1Gi}}").await;
     let before = kube.broker("changed").await;
     let spec = "{storage: {size: 1Gi}, config: {limits.connections_max: 500}, pod: {labels: \
@@ -146,10 +143,9 @@ async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_paused_cluster_goes_on_unchanged_until_it_is_paused_no_more() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     kube.start_cluster("paused", "{storage: {size: 1Gi}}").await;
     let before = kube.broker("paused").await;
     let spec = |paused: bool| {
@@ -173,10 +169,9 @@ async fn a_paused_cluster_goes_on_unchanged_until_it_is_paused_no_more() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     kube.storage_class("e2e-grows", Growth::Allowed).await;
     let sized = |size: &str| format!("{{storage: {{size: {size}, className: e2e-grows}}}}");
     let history = start(&kube, "grown", &sized("1Gi")).await;
@@ -247,10 +242,9 @@ async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_on() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     kube.storage_class("e2e-fixed", Growth::Refused).await;
     let spec = |size: &str, more: &str| {
         let storage = format!("storage: {{size: {size}, className: e2e-fixed}}");
@@ -289,10 +283,9 @@ async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_o
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_disk_that_was_lost_is_said_to_be_lost_and_never_a_new_cluster() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     start(&kube, "lost", "{storage: {size: 1Gi}}").await;
     let id = kube.cluster_id("lost").await;
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-lost-0").await;

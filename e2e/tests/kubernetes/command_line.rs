@@ -8,10 +8,9 @@ use headwater_e2e::Program;
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, SHARED, headwater, topic};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn one_screen_shows_a_cluster_and_an_imported_context_reaches_it() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     kube.shared().await;
     let seen = topic(
         "seen",
@@ -57,10 +56,9 @@ async fn one_screen_shows_a_cluster_and_an_imported_context_reaches_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn kubectl_finds_it_as_a_plugin() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     kube.shared().await;
     let folder = tempfile::tempdir().unwrap();
     symlink(Program::Cli.path(), folder.path().join("kubectl-headwater")).unwrap();

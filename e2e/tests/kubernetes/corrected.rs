@@ -15,10 +15,9 @@ fn mistyped(secret: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn what_was_never_applied_is_corrected_by_another_apply() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     let apply = async |spec: &str| {
         let applied = kube.apply(NAMESPACE, &cluster("corrected", spec)).await;
         applied.unwrap();

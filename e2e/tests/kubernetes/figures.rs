@@ -16,10 +16,9 @@ const REQUESTS: &str = "headwater_operator_kubernetes_requests_total";
 const RECONCILIATIONS: &str = "headwater_operator_reconciliations_total";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn the_operator_is_small_quick_and_silent_when_nothing_changes() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     kube.shared().await;
     quiet(&kube).await;
     let idle_bytes = kube.operator_memory_bytes().await;

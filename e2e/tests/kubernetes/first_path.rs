@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use headwater_crds::{Cluster, Topic};
 use headwater_e2e::kubernetes::{Forward, Kubernetes, NAMESPACE, cluster, helm, kubectl, topic};
-use headwater_e2e::sample_day;
+use headwater_e2e::{Tool, require, sample_day};
 use serde_json::json;
 
 const PARTITIONS: usize = 6;
@@ -15,13 +15,10 @@ const PROMISED: Duration = Duration::from_secs(60);
 const SANE: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and grpcurl"]
 async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
-    let Some(kube) = Kubernetes::start(", and grpcurl").await else {
-        return;
-    };
-    if !installed("grpcurl", "-version") {
-        return;
-    }
+    require(&[Tool::Grpcurl]);
+    let kube = Kubernetes::start().await;
     let took = ready_together(&kube).await;
     eprintln!("Cluster and Topic of {PARTITIONS} partitions: Ready {took:?} after apply");
     assert!(took < SANE, "{PROMISED:?} are promised on a quiet machine");
@@ -223,19 +220,10 @@ fn run(forward: &Forward, arguments: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-fn installed(program: &str, argument: &str) -> bool {
-    let there = Command::new(program).arg(argument).output().is_ok();
-    if !there {
-        eprintln!("not run: needs {program}");
-    }
-    there
-}
-
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn what_the_chart_says_after_an_installation_is_about_this_very_one() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     let notes = helm(&["get", "notes", "headwater", "-n", NAMESPACE]).text();
     for part in [
         "kubectl apply -n headwater",

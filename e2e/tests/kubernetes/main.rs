@@ -1,6 +1,6 @@
 //! The promises about Kubernetes, held against a real one: API server, kubelet and containers.
 //!
-//! They run with `HEADWATER_E2E=1` on whatever `KUBECONFIG` names, and share one installed
+//! With `--ignored` they run on whatever `KUBECONFIG` names, and share one installed
 //! chart. What was measured is printed.
 #![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
 

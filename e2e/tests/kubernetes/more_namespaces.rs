@@ -10,10 +10,9 @@ use kube::ResourceExt as _;
 const DELETE: &str = "{storage: {size: 1Gi}, deletionPolicy: Delete}";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_namespace_may_leave_the_operator_or_be_deleted_and_nothing_hangs() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     kube.with_namespace("more", async |more: &str| {
         let with_more = format!("clusterNamespaces={{{NAMESPACE},{more}}}");
         let start_cluster = async |name: &str| {

@@ -23,10 +23,9 @@ const TOPICS: u32 = 20;
 const PAUSE_DEPOSED: Duration = Duration::from_millis(130);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn an_operator_that_ends_in_the_middle_of_its_work_is_followed_by_one_that_finishes_it() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     let mut rng = StdRng::seed_from_u64(seed());
     kube.shared().await;
     let restarts = kube.operator_restarts().await;

@@ -3,23 +3,20 @@
 use std::process::Command;
 
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, kubectl};
-use headwater_e2e::{everything, repository};
+use headwater_e2e::{Tool, repository, require};
 use serde_json::{Value, json};
 
 const ID: &str = "6a1f0c5e-0000-4000-8000-000000000001";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image`, a JDK and Maven"]
 async fn an_order_posted_to_one_service_is_saved_by_the_other() {
-    if !everything(" on a Kubernetes, a JDK and Maven") {
-        return;
-    }
+    require(&[Tool::Java, Tool::Maven]);
     let example = repository().join("examples/spring-boot-orders");
     // While another test has its turn.
     let packed = Command::new(example.join("images")).status();
     assert!(packed.expect("bash runs").success(), "there are no images");
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     for service in ["order-api", "order-processor"] {
         kube.load_image(&example.join(service).join("target/jib-image.tar"));
     }

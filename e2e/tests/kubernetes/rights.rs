@@ -96,10 +96,9 @@ const MAY_NOT: &[Right] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn the_operator_may_do_what_it_needs_and_nothing_else() {
-    let Some(kube) = Kubernetes::share("").await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     let mut wrong = Vec::new();
     for (rights, expected) in [(MAY, true), (MAY_NOT, false)] {
         for right in rights {

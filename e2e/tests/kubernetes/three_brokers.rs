@@ -6,6 +6,7 @@ use std::process::Command;
 use headwater_client::Client;
 use headwater_crds::{Cluster, Reason, Topic};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, headwater, kubectl, topic};
+use headwater_e2e::{Tool, require};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
@@ -15,10 +16,10 @@ use serde_json::json;
 use crate::several::Several;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and kcat"]
 async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volume() {
-    let Some(kube) = Kubernetes::share(", and kcat").await else {
-        return;
-    };
+    require(&[Tool::Kcat]);
+    let kube = Kubernetes::share().await;
     let zone = "topology.kubernetes.io/zone";
     kubectl(&[
         "label",

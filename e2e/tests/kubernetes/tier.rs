@@ -20,13 +20,10 @@ pub(crate) const QUICK: &str = "topicDefaults: {maxMessageBytes: 64Ki}, config: 
                      storage.retention_check_interval: 200ms}";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
 async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
-    let Some(kube) = Kubernetes::start(", and versitygw").await else {
-        return;
-    };
-    let Some(storage) = kube.object_storage().await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
+    let storage = kube.object_storage().await;
     let spec = spec(&storage.tier("e2e/tiered", "tier-key"));
     waits_for_its_secret(&kube, &storage, &spec).await;
     let mut history = tiered(&kube).await;
@@ -201,13 +198,10 @@ fn headwater(forward: &Forward, arguments: &[&str]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
 async fn a_bucket_that_is_not_there_is_corrected_by_another_apply() {
-    let Some(kube) = Kubernetes::start(", and versitygw").await else {
-        return;
-    };
-    let Some(storage) = kube.object_storage().await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
+    let storage = kube.object_storage().await;
     kube.apply(NAMESPACE, &storage.secret("other-key"))
         .await
         .unwrap();

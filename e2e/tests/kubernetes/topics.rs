@@ -19,16 +19,16 @@ struct Bench {
 }
 
 impl Bench {
-    async fn start() -> Option<Bench> {
-        let kube = Kubernetes::share("").await?;
+    async fn start() -> Bench {
+        let kube = Kubernetes::share().await;
         kube.shared().await;
         let forward = kube.forward(SHARED).await;
         let client = forward.client().await;
-        Some(Bench {
+        Bench {
             kube,
             client,
             _forward: forward,
-        })
+        }
     }
 
     /// Applies a Topic of the shared Cluster, with more of a spec, and waits until it is ready.
@@ -90,10 +90,9 @@ fn id(topic: &Topic) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_changed_topic_is_changed_in_the_cluster_with_its_records_in_place() {
-    let Some(bench) = Bench::start().await else {
-        return;
-    };
+    let bench = Bench::start().await;
     let first = bench
         .declare("altered", "partitions: 2, retention: {time: 1d}")
         .await;
@@ -144,10 +143,9 @@ async fn a_changed_topic_is_changed_in_the_cluster_with_its_records_in_place() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_topic_deleted_by_mistake_has_its_records_when_it_is_applied_again() {
-    let Some(bench) = Bench::start().await else {
-        return;
-    };
+    let bench = Bench::start().await;
     let first = bench.declare("mistaken", "partitions: 3").await;
     assert!(first.finalizers().is_empty(), "{:?}", first.finalizers());
     let history = bench.produce("mistaken", 3).await;
@@ -161,10 +159,9 @@ async fn a_topic_deleted_by_mistake_has_its_records_when_it_is_applied_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_topic_with_policy_delete_goes_with_its_records() {
-    let Some(bench) = Bench::start().await else {
-        return;
-    };
+    let bench = Bench::start().await;
     let declared = bench.declare("dropped", "deletionPolicy: Delete").await;
     assert_eq!(declared.finalizers(), [headwater_crds::TOPIC_FINALIZER]);
     bench.produce("dropped", 1).await;
@@ -187,10 +184,9 @@ async fn a_topic_with_policy_delete_goes_with_its_records() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_topic_changed_past_its_resource_is_repaired() {
-    let Some(bench) = Bench::start().await else {
-        return;
-    };
+    let bench = Bench::start().await;
     bench.declare("drifted", "retention: {time: 1d}").await;
     let admin = bench.client.admin();
     let mut changed = bench.found("drifted").await.unwrap();
@@ -222,10 +218,9 @@ async fn a_topic_changed_past_its_resource_is_repaired() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_topic_that_exists_is_adopted_with_its_records() {
-    let Some(bench) = Bench::start().await else {
-        return;
-    };
+    let bench = Bench::start().await;
     let admin = bench.client.admin();
     let made = admin
         .create_topic(&full("adopted"), 3, TopicConfig::default(), false)
@@ -263,10 +258,9 @@ async fn a_topic_that_exists_is_adopted_with_its_records() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_cluster_takes_topics_of_the_namespaces_that_it_names() {
-    let Some(bench) = Bench::start().await else {
-        return;
-    };
+    let bench = Bench::start().await;
     let kube = &bench.kube;
     let shared = |namespaces: &str| {
         let spec = format!("{{storage: {{size: 1Gi}}, topicNamespaces: [{namespaces}]}}");
@@ -312,10 +306,9 @@ async fn a_cluster_takes_topics_of_the_namespaces_that_it_names() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn of_two_resources_for_one_topic_the_older_counts() {
-    let Some(bench) = Bench::start().await else {
-        return;
-    };
+    let bench = Bench::start().await;
     let kube = &bench.kube;
     let older = bench
         .declare("older", "topicName: contested, partitions: 2")

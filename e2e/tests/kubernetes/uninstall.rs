@@ -29,10 +29,9 @@ async fn share_with(kube: &Kubernetes, namespace: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_waits_for_it() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     let spec = "{storage: {size: 1Gi}, topicNamespaces: [\"*\"]}";
     let resource = kube.start_cluster(SHARED, spec).await;
     let name = format!("{NAMESPACE}/survives");
@@ -115,10 +114,9 @@ async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_w
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn what_waits_for_an_operator_that_was_removed_by_force_is_unstuck() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     kube.shared().await;
     kube.with_namespace("stuck", async |stuck: &str| {
         share_with(&kube, stuck).await;
@@ -165,10 +163,9 @@ async fn what_waits_for_an_operator_that_was_removed_by_force_is_unstuck() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_namespace_of_topics_with_policy_delete_goes_with_their_records() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     kube.shared().await;
     let name = kube
         .with_namespace("tidy", async |tidy: &str| {

@@ -124,7 +124,8 @@ impl Postgres {
 
 /// The folder of the newest version's programs, which are not in the path.
 fn programs() -> PathBuf {
-    let versions = std::fs::read_dir("/usr/lib/postgresql").expect("PostgreSQL is installed");
+    let versions = std::fs::read_dir("/usr/lib/postgresql")
+        .expect("PostgreSQL is missing: install it with `apt-get install postgresql`");
     let newest = versions
         .map(|version| version.expect("a folder can be read").path())
         .max();

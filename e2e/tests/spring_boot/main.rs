@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use headwater_client::{ProducerConfig, ProducerRecord};
-use headwater_e2e::{everything, read_all, seed};
+use headwater_e2e::{Tool, read_all, require, seed};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng};
 
@@ -29,18 +29,18 @@ const PARTITIONS: u32 = 3;
 const PATIENCE: Duration = Duration::from_secs(3600);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a JDK and Maven"]
 async fn kills_lose_and_duplicate_no_order_on_three_brokers() {
-    if everything(", a JDK and Maven") {
-        let folder = tempfile::tempdir().unwrap();
-        kill_under_load(Database::H2(folder.path().join("orders")), 3).await;
-    }
+    require(&[Tool::Java, Tool::Maven]);
+    let folder = tempfile::tempdir().unwrap();
+    kill_under_load(Database::H2(folder.path().join("orders")), 3).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a JDK, Maven and PostgreSQL"]
 async fn kills_lose_and_duplicate_no_order_in_postgresql() {
-    if everything(", a JDK, Maven and PostgreSQL") {
-        kill_under_load(Database::Postgres(Postgres::start()), 1).await;
-    }
+    require(&[Tool::Java, Tool::Maven]);
+    kill_under_load(Database::Postgres(Postgres::start()), 1).await;
 }
 
 async fn kill_under_load(database: Database, brokers: usize) {
@@ -90,10 +90,9 @@ async fn kill_under_load(database: Database, brokers: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a JDK, Maven, Go, Python and what examples/check installs"]
 async fn orders_arrive_from_everywhere_and_what_is_none_holds_nobody_up() {
-    if !everything(", a JDK, Maven, Go, Python and what examples/check installs") {
-        return;
-    }
+    require(&[Tool::Java, Tool::Maven, Tool::Go, Tool::Python, Tool::Node]);
     let folder = tempfile::tempdir().unwrap();
     let shop = Shop::open(Database::H2(folder.path().join("orders")), 1);
     what_is_no_order_becomes_a_dead_letter(&shop).await;

@@ -13,10 +13,9 @@ use crate::there_and_back::there_and_back;
 const MIB: u64 = 1 << 20;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs azurite and HEADWATER_FLIGHTS"]
 async fn flights_come_back_from_azurite_as_they_went_in() {
-    let Some(server) = Azurite::start() else {
-        return;
-    };
+    let server = Azurite::start();
     let _turn = together().await;
     let credentials = Credentials::of(&[("account_key", server.account_key())]);
     let stage = Stage::in_bucket(&server.url("e2e"), &credentials, MIB);
@@ -24,10 +23,9 @@ async fn flights_come_back_from_azurite_as_they_went_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs fake-gcs-server and HEADWATER_FLIGHTS"]
 async fn flights_come_back_from_fake_gcs_server_as_they_went_in() {
-    let Some(server) = FakeGcs::start() else {
-        return;
-    };
+    let server = FakeGcs::start();
     let _turn = together().await;
     let credentials = Credentials::of(&[("credential.json", server.credential())]);
     let stage = Stage::in_bucket(&server.url("e2e"), &credentials, MIB);

@@ -37,29 +37,26 @@ async fn keeps_the_contract(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw"]
 async fn versitygw_keeps_the_contract() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let credentials = Credentials::new(server.root());
     keeps_the_contract(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs azurite"]
 async fn azurite_keeps_the_contract() {
-    let Some(server) = Azurite::start() else {
-        return;
-    };
+    let server = Azurite::start();
     let credentials = Credentials::of(&[("account_key", server.account_key())]);
     keeps_the_contract(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
 }
 
 /// It knows no uploads in parts, as opendal makes them (0.59.5): no object of the suite has several here.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs fake-gcs-server"]
 async fn fake_gcs_server_keeps_the_contract() {
-    let Some(server) = FakeGcs::start() else {
-        return;
-    };
+    let server = FakeGcs::start();
     let credentials = Credentials::of(&[("credential.json", server.credential())]);
     keeps_the_contract(|prefix| server.url(prefix), &credentials, 16 << 20).await;
 }

@@ -22,10 +22,9 @@ fn produce(stage: &Stage, lines: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw"]
 async fn credentials_are_replaced_while_the_broker_runs() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let _turn = together().await;
     let (first, second) = (Account::new("first"), Account::new("second"));
     server.add(&first);
@@ -47,10 +46,9 @@ async fn credentials_are_replaced_while_the_broker_runs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw"]
 async fn a_broker_with_wrong_credentials_serves_says_so_and_catches_up_when_they_are_right() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let _turn = together().await;
     let mut wrong = server.root().clone();
     wrong.secret = Account::new("wrong").secret;
@@ -93,10 +91,9 @@ async fn served_from(url: &str, variables: &[(&str, &str)], secret: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw"]
 async fn credentials_for_s3_come_from_the_environment() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let Account { access, secret } = server.root();
     let variables = [
         ("AWS_ACCESS_KEY_ID", access.as_str()),
@@ -110,10 +107,9 @@ async fn credentials_for_s3_come_from_the_environment() {
 
 /// As a pod's role gives them (EKS Pod Identity, ECS): for a short time, by an address that the environment names.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw"]
 async fn credentials_for_s3_come_from_the_role_of_a_pod() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let Account { access, secret } = server.root();
     let answer = serde_json::json!({
         "AccessKeyId": access, "SecretAccessKey": secret, "Token": "", "Expiration": "2999-01-01T00:00:00Z",
@@ -124,10 +120,9 @@ async fn credentials_for_s3_come_from_the_role_of_a_pod() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs azurite"]
 async fn credentials_for_azure_come_from_the_environment() {
-    let Some(server) = Azurite::start() else {
-        return;
-    };
+    let server = Azurite::start();
     let secret = server.account_key();
     let variables = [
         ("AZURE_STORAGE_ACCOUNT_NAME", server.account()),
@@ -137,10 +132,9 @@ async fn credentials_for_azure_come_from_the_environment() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs fake-gcs-server"]
 async fn credentials_for_google_come_from_the_environment() {
-    let Some(server) = FakeGcs::start() else {
-        return;
-    };
+    let server = FakeGcs::start();
     let credentials = Credentials::of(&[("credential.json", server.credential())]);
     let file = credentials.path().join("credential.json");
     let variables = [("GOOGLE_APPLICATION_CREDENTIALS", file.to_str().unwrap())];

@@ -57,10 +57,9 @@ fn aside(object: &Path) -> PathBuf {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw"]
 async fn damaged_objects_are_named_and_disturb_nothing_else() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let _turn = together().await;
     let credentials = Credentials::new(server.root());
     let mut stage = Stage::in_bucket(&server.url("e2e"), &credentials, SMALLEST);

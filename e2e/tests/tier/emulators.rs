@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use headwater_e2e::{Process, everything, free_port};
+use headwater_e2e::{Process, free_port};
 
 /// Container and bucket.
 const BUCKET: &str = "tier";
@@ -19,15 +19,8 @@ struct Server {
 }
 
 impl Server {
-    /// Starts a program and waits until it listens; `None`, and a word about it, if it may not run or is not there.
-    fn start(
-        program: &str,
-        install: &str,
-        arguments: impl Fn(u16) -> Vec<String>,
-    ) -> Option<Server> {
-        if !everything(&format!(" and {program}")) {
-            return None;
-        }
+    /// Starts a program and waits until it listens.
+    fn start(program: &str, install: &str, arguments: impl Fn(u16) -> Vec<String>) -> Server {
         let port = free_port();
         let mut command = Command::new(program);
         command
@@ -35,16 +28,17 @@ impl Server {
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null());
-        let Ok(mut process) = Process::start(&mut command) else {
-            eprintln!("not run: needs {program} in PATH; install it by `{install}`");
-            return None;
-        };
+        let mut process = Process::start(&mut command).unwrap_or_else(|error| {
+            panic!(
+                "cannot start {program}: {error}; install it with `{install}` and add it to PATH"
+            )
+        });
         let listens = process.wait_until_it_listens(port, PATIENCE);
         listens.unwrap_or_else(|why| panic!("{program}: {why}"));
-        Some(Server {
+        Server {
             _process: process,
             port,
-        })
+        }
     }
 }
 
@@ -57,7 +51,7 @@ const ACCOUNT_KEY: &str =
 pub(crate) struct Azurite(Server);
 
 impl Azurite {
-    pub(crate) fn start() -> Option<Azurite> {
+    pub(crate) fn start() -> Azurite {
         let arguments = |port: u16| {
             let port = port.to_string();
             let words = ["--blobHost", "127.0.0.1", "--blobPort", &port];
@@ -72,14 +66,14 @@ impl Azurite {
                 .map(|word| word.to_string())
                 .collect()
         };
-        let server = Server::start("azurite-blob", "npm install azurite@3.35.0", arguments)?;
+        let server = Server::start("azurite-blob", "npm install azurite@3.35.0", arguments);
         // A broker makes no containers; a signed request does, and node is there with azurite.
         let port = server.port.to_string();
         let made = Command::new("node")
             .args(["-e", MAKE_CONTAINER, &port, ACCOUNT, ACCOUNT_KEY, BUCKET])
             .status();
         assert!(made.expect("node runs").success());
-        Some(Azurite(server))
+        Azurite(server)
     }
 
     pub(crate) fn url(&self, prefix: &str) -> String {
@@ -126,7 +120,7 @@ impl FakeGcs {
     /// What a token is given for.
     pub(crate) const SUBJECT: &str = "somebody-whose-name-is-a-secret";
 
-    pub(crate) fn start() -> Option<FakeGcs> {
+    pub(crate) fn start() -> FakeGcs {
         let install = "go install github.com/fsouza/fake-gcs-server@v1.56.1";
         let server = Server::start("fake-gcs-server", install, |port| {
             let address = format!("127.0.0.1:{port}");
@@ -145,7 +139,7 @@ impl FakeGcs {
                 .chain(&more)
                 .map(|word| word.to_string())
                 .collect()
-        })?;
+        });
         make_bucket(server.port);
         let subject = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(subject.path(), FakeGcs::SUBJECT).unwrap();
@@ -156,11 +150,11 @@ impl FakeGcs {
             "token_url": format!("http://127.0.0.1:{}/token", serve(TOKEN.to_owned())),
             "credential_source": { "file": subject.path(), "format": { "type": "text" } },
         });
-        Some(FakeGcs {
+        FakeGcs {
             server,
             credential: credential.to_string(),
             _subject: subject,
-        })
+        }
     }
 
     pub(crate) fn url(&self, prefix: &str) -> String {

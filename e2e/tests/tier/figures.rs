@@ -19,10 +19,9 @@ const WRITES: [&str; 4] = [
 ];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw and HEADWATER_FLIGHTS"]
 async fn uploads_and_cold_reads_are_measured() {
-    let Some(mut server) = Versitygw::start() else {
-        return;
-    };
+    let mut server = Versitygw::start();
     let _turn = alone().await;
     let scratch = tempfile::tempdir().unwrap();
     let file = scratch.path().join("flights.ndjson");
@@ -38,7 +37,7 @@ async fn uploads_and_cold_reads_are_measured() {
         let row = measure(&server, file.to_str().unwrap(), partitions, segment_bytes).await;
         table.push_str(&row);
         server.kill();
-        server = Versitygw::start().unwrap();
+        server = Versitygw::start();
     }
     eprintln!("{table}");
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use headwater_client::types::{PartitionTierStatus, TopicConfig};
 use headwater_client::{Client, Record};
-use headwater_e2e::{History, SmallDisk, Versitygw, everything, is_root, read_all};
+use headwater_e2e::{History, SmallDisk, Versitygw, read_all, require_root};
 
 use crate::stage::{Credentials, Stage, bucket_settings, files, together};
 
@@ -22,13 +22,10 @@ const RECOVERY: Duration = Duration::from_secs(60);
 const GRACE_AND_SWEEP: Duration = Duration::from_secs(60 + 60);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw and root"]
 async fn a_disk_that_fills_while_the_store_is_away_has_room_again_when_it_is_back() {
-    if !everything(", versitygw and root") || !is_root() {
-        return;
-    }
-    let Some(mut server) = Versitygw::start() else {
-        return;
-    };
+    require_root();
+    let mut server = Versitygw::start();
     let _turn = together().await;
     let disk = SmallDisk::mount();
     let credentials = Credentials::new(server.root());
@@ -93,10 +90,9 @@ async fn a_disk_that_fills_while_the_store_is_away_has_room_again_when_it_is_bac
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root"]
 async fn a_tier_on_the_disk_itself_takes_the_copies_at_once_and_counts_as_what_fills_it() {
-    if !everything(" and root") || !is_root() {
-        return;
-    }
+    require_root();
     let _turn = together().await;
     let disk = SmallDisk::mount();
     let settings = ["tier.url=fs:", "tier.gc_grace=1m", "tier.gc_interval=1m"];
@@ -150,10 +146,9 @@ async fn a_tier_on_the_disk_itself_takes_the_copies_at_once_and_counts_as_what_f
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root"]
 async fn a_broker_whose_tier_is_on_its_disk_starts_without_a_free_byte_there() {
-    if !everything(" and root") || !is_root() {
-        return;
-    }
+    require_root();
     let _turn = together().await;
     let disk = SmallDisk::mount();
     let mut stage = Stage::on_small_disk(&disk, &["tier.url=fs:".to_owned()]);

@@ -13,10 +13,9 @@ const PARTITIONS: u32 = 3;
 const KILLS: u32 = 15;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw"]
 async fn a_broker_killed_while_it_uploads_loses_nothing() {
-    let Some(mut server) = Versitygw::start() else {
-        return;
-    };
+    let mut server = Versitygw::start();
     let _turn = together().await;
     let mut rng = StdRng::seed_from_u64(seed());
     let credentials = Credentials::new(server.root());

@@ -1,7 +1,6 @@
 //! Sealed segments go to object storage and come back: real brokers, and a real S3 server.
 //!
-//! All of 2013 if `HEADWATER_FLIGHTS` names the file, otherwise the committed day, many times, which does not count as
-//! having run.
+//! Tests that need all flights of 2013 read the file that `HEADWATER_FLIGHTS` names.
 #![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
 
 mod clouds;

@@ -26,10 +26,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 const LOCAL_RETENTION_MS: i64 = 5_000;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw"]
 async fn a_store_that_is_away_stops_no_producer_and_gets_everything_later() {
-    let Some(mut server) = Versitygw::start() else {
-        return;
-    };
+    let mut server = Versitygw::start();
     let _turn = together().await;
     let credentials = Credentials::new(server.root());
     let stage = Stage::in_bucket(&server.url("e2e"), &credentials, SMALLEST);

@@ -10,10 +10,9 @@ const MIB: u64 = 1 << 20;
 const NOWHERE: &str = "127.0.0.1:1";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw and HEADWATER_FLIGHTS"]
 async fn the_flights_of_a_lost_broker_come_back_from_its_bucket() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let _turn = together().await;
     let credentials = Credentials::new(server.root());
     let url = server.url("lost");

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Instant;
 
-use headwater_e2e::{Account, Versitygw, everything, sample_day};
+use headwater_e2e::{Account, Versitygw, sample_day};
 
 use crate::flights::{many, timestamp_ms};
 use crate::s3_server::S3Server;
@@ -12,10 +12,9 @@ use crate::stage::{Credentials, SMALLEST, Stage, together};
 const MIB: u64 = 1 << 20;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw and HEADWATER_FLIGHTS"]
 async fn flights_come_back_from_s3_as_they_went_in() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let _turn = together().await;
     let credentials = Credentials::new(server.root());
     let stage = Stage::in_bucket(&server.url("e2e"), &credentials, MIB);
@@ -23,10 +22,9 @@ async fn flights_come_back_from_s3_as_they_went_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs versitygw and HEADWATER_FLIGHTS"]
 async fn flights_of_four_partitions_come_back_from_s3_as_they_went_in() {
-    let Some(server) = Versitygw::start() else {
-        return;
-    };
+    let server = Versitygw::start();
     let _turn = together().await;
     let credentials = Credentials::new(server.root());
     let stage = Stage::in_bucket(&server.url("e2e"), &credentials, MIB);
@@ -35,10 +33,8 @@ async fn flights_of_four_partitions_come_back_from_s3_as_they_went_in() {
 
 /// On a server of another make, which keeps objects in memory and enforces conditions on writes.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs HEADWATER_FLIGHTS"]
 async fn flights_come_back_from_a_server_in_memory_as_they_went_in() {
-    if !everything("") {
-        return;
-    }
     let _turn = together().await;
     let server = S3Server::start().await;
     let credentials = Credentials::new(&Account {
@@ -51,10 +47,8 @@ async fn flights_come_back_from_a_server_in_memory_as_they_went_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs HEADWATER_FLIGHTS"]
 async fn flights_come_back_from_a_folder_as_they_went_in() {
-    if !everything("") {
-        return;
-    }
     let _turn = together().await;
     let folder = tempfile::tempdir().unwrap();
     let stage = Stage::on_folder(folder.path(), MIB);

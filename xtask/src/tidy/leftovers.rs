@@ -10,7 +10,6 @@ const UNFINISHED: &[&str] = &[
     concat!("db", "g!("),
     concat!("tod", "o!("),
     concat!("unimplemented", "!("),
-    concat!("#[ig", "nore"),
     concat!("<<<<", "<<< "),
 ];
 
@@ -30,6 +29,71 @@ fn no_unfinished_work_is_left() {
 #[test]
 fn no_path_of_a_machine_is_written_down() {
     check("paths of a machine", MACHINE);
+}
+
+#[test]
+fn every_ignored_test_says_what_it_needs() {
+    check_rust(
+        concat!("ignored tests without `#[ig", "nore = \"needs …\"]`"),
+        is_ignored_without_need,
+    );
+}
+
+/// The harness hides the output of a passing test, so a test that skips itself shows as `ok`.
+#[test]
+fn no_test_skips_itself() {
+    check_rust(
+        "tests that skip themselves; ignore them instead",
+        reports_a_skip,
+    );
+}
+
+#[test]
+fn the_rules_for_skipped_tests_match_only_violations() {
+    let attribute = |text: &str| is_ignored_without_need(&format!("    #[{text}]"));
+    assert!(attribute("ignore"));
+    assert!(attribute("ignore = \"slow\""));
+    assert!(attribute("cfg_attr(miri, ignore)"));
+    assert!(!attribute("ignore = \"needs root\""));
+    assert!(!attribute("arg(long, ignore_case = true)"));
+    assert!(reports_a_skip(concat!(
+        "eprintln!(\"Not",
+        " run: no root\");"
+    )));
+    assert!(reports_a_skip(concat!("\"{name}: not", " run\"")));
+    assert!(!reports_a_skip("Failure::usage(\"the broker cannot run\")"));
+}
+
+fn is_ignored_without_need(line: &str) -> bool {
+    let Some(attribute) = line.trim_start().strip_prefix("#[") else {
+        return false;
+    };
+    attribute
+        .split(['(', ')', ',', ']'])
+        .map(str::trim)
+        .any(|part| {
+            part == "ignore"
+                || (part.starts_with("ignore =") && !part.starts_with("ignore = \"needs "))
+        })
+}
+
+/// Matches the words at the start of a string or of a clause, but not in a sentence such as "it does not run".
+fn reports_a_skip(line: &str) -> bool {
+    let line = line.to_lowercase();
+    ["\"", ": "]
+        .iter()
+        .any(|start| line.contains(&format!("{start}not run")))
+}
+
+fn check_rust(rule: &str, violates: fn(&str) -> bool) {
+    let mut findings = Vec::new();
+    for (path, text) in files() {
+        if path.extension().is_some_and(|extension| extension == "rs") {
+            let lines = text.lines().zip(1..).filter(|(line, _)| violates(line));
+            findings.extend(lines.map(|(_, number)| format!("{}:{number}", path.display())));
+        }
+    }
+    expect_none(rule, &findings);
 }
 
 fn check(rule: &str, patterns: &[&str]) {

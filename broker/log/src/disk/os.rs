@@ -281,11 +281,12 @@ mod tests {
     fn what_was_written_at_once_is_read_from_the_medium_in_parts() {
         const TMPFS_MAGIC: i64 = 0x0102_1994;
         const MIB: usize = 1 << 20;
-        let dir = tempfile::tempdir().unwrap();
-        if rustix::fs::statfs(dir.path()).unwrap().f_type as i64 == TMPFS_MAGIC {
-            // There is no medium but memory.
-            return;
-        }
+        // tmpfs has no medium but memory, and many systems mount it on /tmp.
+        let dir = [std::env::temp_dir(), "/var/tmp".into()]
+            .into_iter()
+            .filter_map(|parent| tempfile::tempdir_in(parent).ok())
+            .find(|dir| rustix::fs::statfs(dir.path()).unwrap().f_type as i64 != TMPFS_MAGIC)
+            .expect("set TMPDIR to a directory on a disk, not on tmpfs");
         let disk = OsDisk::open(dir.path()).unwrap();
         let file = disk.open(Path::new("f"), true).unwrap();
         file.write_at(&[&vec![7; 4 * MIB]], 0).unwrap();

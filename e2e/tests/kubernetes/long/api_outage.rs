@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use headwater_client::{Client, ClientConfig, ProducerConfig, ProducerRecord};
 use headwater_crds::{Cluster, Topic};
-use headwater_e2e::History;
 use headwater_e2e::kubernetes::{ApiOutage, Kubernetes, NAMESPACE, expect_intact, kubectl, topic};
+use headwater_e2e::{History, require_root};
 use k8s_openapi::api::core::v1::{Node, Service};
 use kube::api::ListParams;
 use rustix::process::{Pid, Signal, kill_process};
@@ -17,14 +17,11 @@ use crate::several::{PARTITIONS, Several};
 const HALF_OUTAGE: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image`, local nodes, root, HEADWATER_E2E_API_STOP and HEADWATER_E2E_API_START"]
 async fn a_leader_that_dies_while_the_api_server_is_away_stops_no_records() {
-    let needs = ", nodes on this machine, root, and commands that stop and start the API server";
-    let Some(kube) = Kubernetes::start(needs).await else {
-        return;
-    };
-    let Some(mut outage) = ApiOutage::from_env() else {
-        return;
-    };
+    require_root();
+    let mut outage = ApiOutage::from_env();
+    let kube = Kubernetes::start().await;
     let three = Several::start(&kube, "outage", "replicas: 3, service: {type: NodePort}").await;
     // A forwarded port leads through the API server; this does not.
     let client = connect(&kube, &node_port(&kube, "outage").await).await;

@@ -9,13 +9,10 @@ use crate::several::{PARTITIONS, Several};
 use crate::tier::QUICK;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
 async fn a_tiered_topic_follows_its_cluster_from_one_broker_to_five_and_back() {
-    let Some(kube) = Kubernetes::start(", and versitygw").await else {
-        return;
-    };
-    let Some(storage) = kube.object_storage().await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
+    let storage = kube.object_storage().await;
     kube.apply(NAMESPACE, &storage.secret("growth-key"))
         .await
         .unwrap();

@@ -7,22 +7,20 @@ use serde_json::json;
 
 use crate::several::Several;
 
-const NEEDS: &str = ", and volumes without node affinity";
-
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and volumes without node affinity"]
 async fn a_broker_whose_volume_was_bound_to_the_host_name_is_replaced() {
     is_replaced("stranded", "kubernetes.io/hostname").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and volumes without node affinity"]
 async fn a_broker_whose_volume_was_bound_by_a_csi_drivers_key_is_replaced() {
     is_replaced("stranded-csi", "topology.topolvm.io/node").await;
 }
 
 async fn is_replaced(name: &'static str, key: &str) {
-    let Some(kube) = Kubernetes::share(NEEDS).await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     let three = Several::start(&kube, name, "replicas: 3").await;
     let forward = kube.forward(name).await;
     let client = forward.client().await;
@@ -35,10 +33,9 @@ async fn is_replaced(name: &'static str, key: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and volumes without node affinity"]
 async fn a_volume_in_a_zone_without_nodes_is_kept() {
-    let Some(kube) = Kubernetes::share(NEEDS).await else {
-        return;
-    };
+    let kube = Kubernetes::share().await;
     let three = Several::start(&kube, "zonal", "replicas: 3").await;
     let (stranded, event) = strand(&three, "topology.kubernetes.io/zone", "empty").await;
     assert_eq!(event, "Warning VolumeKept");

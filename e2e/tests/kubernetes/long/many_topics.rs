@@ -6,10 +6,9 @@ use crate::figures::{many_topics, quiet};
 use crate::several::Several;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_thousand_topics_become_ready_and_the_operator_falls_silent() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     let three = Several::start(&kube, "thousand", "replicas: 3").await;
     let (applied, ready) = many_topics(&kube, "thousand", 1_000).await;
     quiet(&kube).await;

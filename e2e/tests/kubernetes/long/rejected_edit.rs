@@ -10,10 +10,9 @@ use crate::several::Several;
 const NAME: &str = "rejected";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     let three = Several::start(&kube, NAME, "replicas: 3").await;
     let forward = kube.forward(NAME).await;
     let client = forward.client().await;

@@ -61,10 +61,9 @@ async fn place(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and volumes without node affinity"]
 async fn brokers_spread_over_nodes_and_a_shared_node_or_zone_is_reported() {
-    let Some(kube) = Kubernetes::start(", and volumes without node affinity").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     let check = async |name, nodes: &[_], used: usize, findings: &[&str]| {
         let placed = place(&kube, name, nodes).await;
         assert!(

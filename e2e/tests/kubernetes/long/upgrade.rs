@@ -1,9 +1,8 @@
 //! An upgrade of the chart restarts no broker; `spec.version` does.
 
-use std::path::Path;
-
 use headwater_crds::{Cluster, Reason};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE};
+use headwater_e2e::required_path;
 use serde_json::json;
 
 use crate::several::Several;
@@ -11,16 +10,14 @@ use crate::several::Several;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and HEADWATER_E2E_EARLIER"]
 async fn a_cluster_of_the_earlier_chart_is_upgraded_and_grows_with_its_data() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
-    let Some(checkout) = std::env::var_os("HEADWATER_E2E_EARLIER") else {
-        return eprintln!(
-            "not run: needs HEADWATER_E2E_EARLIER, a checkout of the last release after `cargo xtask image`"
-        );
-    };
-    kube.install_from(Path::new(&checkout));
+    let checkout = required_path(
+        "HEADWATER_E2E_EARLIER",
+        "a checkout of the last release after `cargo xtask image`",
+    );
+    let kube = Kubernetes::start().await;
+    kube.install_from(&checkout);
     let earlier = Several::start(&kube, "earlier", "replicas: 1").await;
     let forward = kube.forward("earlier").await;
     let client = forward.client().await;
@@ -46,10 +43,9 @@ async fn a_cluster_of_the_earlier_chart_is_upgraded_and_grows_with_its_data() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn three_brokers_keep_their_image_until_a_version_rolls_them() {
-    let Some(kube) = Kubernetes::start("").await else {
-        return;
-    };
+    let kube = Kubernetes::start().await;
     // The image has two tags, which stand for two releases.
     kube.upgrade(&["--set", &format!("image.tag={VERSION}")])
         .text();

@@ -90,12 +90,8 @@ fn keys_land_where_the_java_client_puts_them() {
 }
 
 #[test]
-#[expect(clippy::print_stderr, reason = "the test says that it did not run")]
+#[ignore = "needs a JDK and Maven"]
 fn the_java_client_reads_our_batches() {
-    if std::env::var_os("HEADWATER_E2E").is_none_or(|value| value != "1") {
-        eprintln!("not run: needs HEADWATER_E2E=1, a JDK and Maven");
-        return;
-    }
     let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kafka-clients");
     fs::create_dir_all(&dir).expect("the directory can be made");
     write_ours(&dir);
@@ -105,7 +101,7 @@ fn the_java_client_reads_our_batches() {
         .arg(format!("-Dexec.args=verify {}", dir.display()))
         .current_dir(project)
         .output()
-        .expect("Maven starts");
+        .expect("Maven is missing: install it with `apt-get install default-jdk maven`");
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(
         output.status.success() && said.contains("verified 17 batches"),

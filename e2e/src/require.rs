@@ -1,0 +1,116 @@
+//! Prerequisites of ignored tests. A missing one panics with the way to get it.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+/// A program from outside this repository.
+#[derive(Clone, Copy, Debug)]
+#[expect(missing_docs, reason = "each variant is the name of a program")]
+pub enum Tool {
+    Dpkg,
+    Git,
+    Go,
+    GrpcioTools,
+    Grpcurl,
+    Helm,
+    Java,
+    Kcat,
+    Kubectl,
+    Maven,
+    Node,
+    Python,
+    SystemdAnalyze,
+    Taskset,
+}
+
+impl Tool {
+    /// Its name in `PATH`, and a command that installs it.
+    fn program_and_installer(self) -> (&'static str, &'static str) {
+        match self {
+            Tool::Dpkg => ("dpkg", "apt-get install dpkg"),
+            Tool::Git => ("git", "apt-get install git"),
+            Tool::Go => ("go", "micromamba install -c conda-forge go"),
+            Tool::GrpcioTools => ("python3", "pip install grpcio-tools"),
+            Tool::Grpcurl => ("grpcurl", "micromamba install -c conda-forge grpcurl"),
+            Tool::Helm => ("helm", "micromamba install -c conda-forge kubernetes-helm"),
+            Tool::Java => ("java", "apt-get install default-jdk"),
+            Tool::Kcat => ("kcat", "apt-get install kcat"),
+            Tool::Kubectl => (
+                "kubectl",
+                "micromamba install -c conda-forge kubernetes-client",
+            ),
+            Tool::Maven => ("mvn", "apt-get install maven"),
+            Tool::Node => ("node", "apt-get install nodejs"),
+            Tool::Python => ("python3", "apt-get install python3"),
+            Tool::SystemdAnalyze => ("systemd-analyze", "apt-get install systemd"),
+            Tool::Taskset => ("taskset", "apt-get install util-linux"),
+        }
+    }
+
+    fn is_installed(self) -> bool {
+        let (program, _) = self.program_and_installer();
+        match self {
+            Tool::GrpcioTools => Command::new(program)
+                .args(["-c", "import grpc_tools"])
+                .output()
+                .is_ok_and(|output| output.status.success()),
+            _ => find_in_path(program).is_some(),
+        }
+    }
+}
+
+/// Panics unless all `tools` are installed.
+#[track_caller]
+pub fn require(tools: &[Tool]) {
+    for tool in tools {
+        let (_, installer) = tool.program_and_installer();
+        assert!(
+            tool.is_installed(),
+            "{tool:?} is missing: install it with `{installer}` and add it to PATH"
+        );
+    }
+}
+
+/// Panics unless this process runs as root.
+#[track_caller]
+pub fn require_root() {
+    assert!(
+        rustix::process::geteuid().is_root(),
+        "this test needs root: run it with sudo or in a privileged container"
+    );
+}
+
+/// The path in an environment variable. Panics unless it exists; `content` completes "set it to …".
+#[track_caller]
+pub fn required_path(variable: &str, content: &str) -> PathBuf {
+    let Some(path) = std::env::var_os(variable).map(PathBuf::from) else {
+        panic!("{variable} is not set: set it to {content}");
+    };
+    assert!(
+        path.exists(),
+        "{variable} is {path:?}, which does not exist: set it to {content}"
+    );
+    path
+}
+
+/// The directory that `clients/kafka/install` fills. Panics unless it exists.
+#[track_caller]
+pub fn kafka_clients() -> PathBuf {
+    let variable = |name| std::env::var_os(name).map(PathBuf::from);
+    let directory = variable("HEADWATER_KAFKA_CLIENTS").unwrap_or_else(|| {
+        let cache = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
+        cache.expect("HOME is set").join("headwater-kafka-clients")
+    });
+    assert!(
+        directory.is_dir(),
+        "{} is missing: run clients/kafka/install, or set HEADWATER_KAFKA_CLIENTS",
+        directory.display()
+    );
+    directory
+}
+
+pub(crate) fn find_in_path(program: &str) -> Option<PathBuf> {
+    std::env::split_paths(&std::env::var_os("PATH")?)
+        .map(|directory| directory.join(program))
+        .find(|candidate| candidate.is_file())
+}
