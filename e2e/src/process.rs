@@ -3,12 +3,13 @@
 use std::io;
 use std::net::{Ipv4Addr, TcpStream};
 use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use headwater_wait::Wait;
 use rustix::process::Signal;
 
 /// Between two looks at a process that is waited for.
-const LOOK_INTERVAL: Duration = Duration::from_millis(2);
+const POLL_INTERVAL_MS: u64 = 2;
 
 /// A process. Killed when dropped.
 pub struct Process(Child);
@@ -35,25 +36,26 @@ impl Process {
     }
 
     /// Waits until it serves; the error says why it does not.
+    #[track_caller]
     pub fn wait_until(
         &mut self,
         patience: Duration,
         mut serves: impl FnMut() -> bool,
     ) -> Result<(), String> {
-        let deadline = Instant::now() + patience;
-        while !serves() {
-            if let Some(status) = self.0.try_wait().expect("it can be waited for") {
-                return Err(format!("it has ended with {status}"));
+        let poll = || {
+            if serves() {
+                return Some(Ok(()));
             }
-            if deadline < Instant::now() {
-                return Err(format!("it does not serve within {patience:?}"));
-            }
-            std::thread::sleep(LOOK_INTERVAL);
-        }
-        Ok(())
+            let status = self.0.try_wait().expect("it can be waited for")?;
+            Some(Err(format!("it has ended with {status}")))
+        };
+        let wait = Wait::up_to(patience).every_ms(POLL_INTERVAL_MS);
+        wait.try_until_blocking("the process serves", poll)
+            .map_err(|error| error.to_string())?
     }
 
     /// Waits until it takes connections; the error says why it does not.
+    #[track_caller]
     pub fn wait_until_it_listens(&mut self, port: u16, patience: Duration) -> Result<(), String> {
         self.wait_until(patience, || {
             TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok()
@@ -84,14 +86,9 @@ impl Process {
 
     /// Waits for its end; `None` if it does not end.
     pub fn wait(&mut self, patience: Duration) -> Option<ExitStatus> {
-        let deadline = Instant::now() + patience;
-        loop {
-            let ended = self.0.try_wait().expect("it can be waited for");
-            if ended.is_some() || deadline < Instant::now() {
-                return ended;
-            }
-            std::thread::sleep(LOOK_INTERVAL);
-        }
+        let poll = || self.0.try_wait().expect("it can be waited for");
+        let wait = Wait::up_to(patience).every_ms(POLL_INTERVAL_MS);
+        wait.try_until_blocking("the process ends", poll).ok()
     }
 }
 

@@ -1,11 +1,10 @@
 //! A full disk refuses writes, loses nothing, and recovers when room is made.
 
-use std::time::{Duration, Instant};
-
 use bytes::Bytes;
 use headwater_client::types::TopicConfig;
 use headwater_client::{Client, Position, Record, ResetTo};
 use headwater_e2e::{Broker, BrokerOptions, History, SmallDisk, read_all, require_root};
+use headwater_wait::{Wait, observe};
 
 const PARTITIONS: u32 = 2;
 const FULL: &str = "STORAGE_FULL";
@@ -42,18 +41,13 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
     let filled = fill(&client, 1_000).await;
     assert!(20 < filled, "only {filled} batches of 256 KiB until {FULL}");
     assert_eq!(history.faults(&read_all(&client, "kept").await), [""; 0]);
-    let deadline = Instant::now() + Duration::from_secs(10);
-    while !admin
-        .health()
-        .await
-        .unwrap()
-        .findings
-        .iter()
-        .any(|finding| finding.reason == FULL)
-    {
-        assert!(Instant::now() < deadline, "health says nothing of it");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    Wait::seconds(10)
+        .until(FULL, async || {
+            observe(admin.health().await.unwrap().findings, |all| {
+                all.iter().any(|finding| finding.reason == FULL)
+            })
+        })
+        .await;
 
     // A full broker can be killed and comes back, full but for what its journals took: they went to the segments.
     broker.kill();
@@ -189,16 +183,15 @@ async fn fill(client: &Client, batches_max: u32) -> u32 {
 
 /// Waits until appends to a topic are taken again.
 async fn recovers(client: &Client, topic: &str) {
-    let deadline = Instant::now() + Duration::from_secs(30);
     let marker = || value(u32::MAX - next_number());
-    while let Err(reason) = append(client, topic, 0, marker()).await {
-        assert_eq!(reason, FULL);
-        assert!(
-            Instant::now() < deadline,
-            "room was made and the broker still refuses"
-        );
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    Wait::seconds(30)
+        .every_ms(100)
+        .until("the broker accepts records again", async || {
+            append(client, topic, 0, marker())
+                .await
+                .inspect_err(|reason| assert_eq!(reason, FULL))
+        })
+        .await;
 }
 
 /// Numbers that do not return in one run.

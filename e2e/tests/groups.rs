@@ -13,6 +13,7 @@ use headwater_client::{
     Admin, Client, GroupConsumer, GroupEvent, Position, ProducerConfig, ProducerRecord,
 };
 use headwater_e2e::{Broker, Process, Program, seed};
+use headwater_wait::{Wait, observe};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tokio::sync::watch;
@@ -147,16 +148,13 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
         });
         skipped.collect::<Vec<_>>()
     };
-    let deadline = Instant::now() + Duration::from_secs(60);
-    while !skipped().is_empty() {
-        if deadline < Instant::now() {
-            let group = admin.get_group(GROUP).await;
-            panic!(
-                "first records that nobody has read: {:?}\n{group:#?}",
-                skipped()
-            );
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+    let all_read = Wait::seconds(60)
+        .every_ms(100)
+        .try_until("no record is skipped", async || {
+            observe(skipped(), Vec::is_empty)
+        });
+    if let Err(error) = all_read.await {
+        panic!("{error}\n{:#?}", admin.get_group(GROUP).await);
     }
     for consumer in &mut running {
         consumer

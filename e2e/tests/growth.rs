@@ -6,23 +6,14 @@ use headwater_e2e::kubernetes::{expect_intact, produce};
 use headwater_e2e::{
     Broker, BrokerOptions, Load, free_port, headwater, headwater_at_home, read_all,
 };
-use tokio::time::{sleep, timeout};
+use headwater_wait::Wait;
 
 const PARTITIONS: u32 = 2;
-const PATIENCE: Duration = Duration::from_secs(180);
+const WAIT: Wait = Wait::seconds(180).every_ms(100);
 
 fn run(broker: &Broker, command: &str) {
     let output = headwater(&broker.endpoint(), &command.split(' ').collect::<Vec<_>>());
     assert!(output.status.success(), "{command}: {output:?}");
-}
-
-async fn until(what: &str, holds: impl AsyncFn() -> bool) {
-    let wait = async {
-        while !holds().await {
-            sleep(Duration::from_millis(100)).await;
-        }
-    };
-    timeout(PATIENCE, wait).await.expect(what);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -58,7 +49,7 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
     run(&alone, "topic create tiered --partitions 2");
     let client = alone.client().await;
     let mut history = produce(&client, "tiered", PARTITIONS, 20_000).await;
-    until("records are in the tier alone", async || {
+    WAIT.until("records are in the tier alone", async || {
         let status = client.admin().tier_status(&["tiered"]).await.unwrap();
         status
             .partitions
@@ -100,7 +91,7 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
             &first,
             &format!("topic edit {topic} --replication-factor 3"),
         );
-        until("three replicas are in sync", async || {
+        WAIT.until("three replicas are in sync", async || {
             let partitions = client.admin().list_partitions(topic).await.unwrap();
             partitions
                 .iter()
@@ -112,7 +103,7 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
     assert!(history.acked_count() > 20_000 && history.unknown_count() == 0);
 
     first.kill();
-    until("the others lead", async || {
+    WAIT.until("the others lead", async || {
         let brokers = client.admin().brokers().await;
         brokers.is_ok_and(|brokers| brokers[0].leaders == 0)
     })

@@ -2,6 +2,7 @@
 
 use headwater_proto::v1::produce_stream_request::Message as ClientMessage;
 use headwater_record::{BatchBuilder, Compression, ProducerIdentity, Record};
+use headwater_wait::Wait;
 use tokio_stream::StreamExt as _;
 use tonic::Code;
 
@@ -569,20 +570,18 @@ async fn connections_beyond_the_limit_are_closed_and_the_rest_work_on() {
     harness.produce("t", 0, &["a"]).await;
     drop(idle);
     let address = format!("http://{address}");
-    let connects = async {
-        loop {
-            let channel = Channel::from_shared(address.clone()).unwrap();
-            if let Ok(channel) = channel.connect().await {
-                let mut cluster = ClusterServiceClient::new(channel);
-                if cluster.get_cluster(v1::GetClusterRequest {}).await.is_ok() {
-                    return;
-                }
-            }
-            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-        }
-    };
-    let bound = std::time::Duration::from_secs(30);
-    tokio::time::timeout(bound, connects)
-        .await
-        .expect("places are given back");
+    Wait::seconds(30)
+        .until("a new connection is served", async || {
+            let endpoint = Channel::from_shared(address.clone()).unwrap();
+            let channel = endpoint
+                .connect()
+                .await
+                .map_err(|error| error.to_string())?;
+            let mut cluster = ClusterServiceClient::new(channel);
+            cluster
+                .get_cluster(v1::GetClusterRequest {})
+                .await
+                .map_err(|status| status.to_string())
+        })
+        .await;
 }

@@ -9,6 +9,7 @@ use headwater_core::ids::{BrokerId, IncarnationId, StorageId};
 use headwater_core::metadata::{Command, Identity, Partition, SAFETY_LEVEL};
 use headwater_log::OsDisk;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
+use headwater_wait::{Wait, observe};
 use uuid::Uuid;
 
 use super::old_data::{fixture, flights};
@@ -293,18 +294,14 @@ async fn after_a_power_cut_a_replicated_topic_comes_back_by_itself() {
 
 /// Waits until these brokers vote, and no others.
 pub(super) async fn votes(harness: &Harness, brokers: [u32; 3]) {
-    let voting = async {
-        loop {
-            let voters = harness.broker.facade().metadata.quorum().voters;
-            if voters.former.is_empty() && voters.present == brokers.map(BrokerId).into() {
-                break;
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(60), voting)
-        .await
-        .expect("they vote");
+    Wait::seconds(60)
+        .every_ms(20)
+        .until(&format!("the voters are {brokers:?}"), async || {
+            observe(harness.broker.facade().metadata.quorum().voters, |voters| {
+                voters.former.is_empty() && voters.present == brokers.map(BrokerId).into()
+            })
+        })
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -352,14 +349,15 @@ async fn a_backup_from_before_the_growth_does_not_go_on_alone() {
 
 /// Waits until a broker has a finding.
 async fn finds(harness: &Harness, reason: FindingReason) -> Finding {
-    loop {
-        let mut findings = harness.broker.facade().all_findings().into_iter();
-        if let Some(finding) = findings.find(|finding| finding.reason == reason) {
-            assert_ne!(finding.remedy, "");
-            return finding;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    let finding = Wait::seconds(180)
+        .every_ms(20)
+        .until(&format!("the finding {reason:?}"), async || {
+            let mut findings = harness.broker.facade().all_findings().into_iter();
+            findings.find(|finding| finding.reason == reason)
+        })
+        .await;
+    assert_ne!(finding.remedy, "");
+    finding
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

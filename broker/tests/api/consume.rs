@@ -9,7 +9,7 @@ use http::uri::PathAndQuery;
 use tokio_stream::StreamExt as _;
 use tonic_prost::ProstCodec;
 
-use super::tier::until;
+use super::tier::WAIT;
 use super::*;
 
 fn whole_topic(topic: &str) -> v1::SubscribeRequest {
@@ -359,12 +359,12 @@ async fn an_answer_holds_its_memory_until_it_is_taken_from_the_transport_too() {
     let mut answer = answer.await.unwrap().into_inner();
     // Longer than the broker takes from one look at it to the next.
     tokio::time::sleep(Duration::from_secs(3)).await;
-    until("it is held", async || {
+    WAIT.until("it is held", async || {
         harness.metric(HELD).await as usize >= BATCH_BYTES
     })
     .await;
     assert_eq!(answer.next().await.unwrap().unwrap().partitions.len(), 1);
-    until("it is given back", async || {
+    WAIT.until("it is given back", async || {
         harness.metric(HELD).await == 0.0
     })
     .await;
@@ -384,7 +384,7 @@ async fn an_opened_batch_that_nobody_takes_holds_memory_and_one_at_a_time_goes_b
 
     // A message was for 1 MiB, and is held as what it opens to.
     let first = slow_subscriber(&harness, "zeros").await;
-    until("the first holds what it is sent", async || {
+    WAIT.until("the first holds what it is sent", async || {
         let held = harness.metric(HELD).await as usize;
         (BATCH_BYTES..BATCH_BYTES + MIB).contains(&held)
     })
@@ -408,7 +408,7 @@ async fn an_opened_batch_that_nobody_takes_holds_memory_and_one_at_a_time_goes_b
     let ended = tokio::time::timeout(Duration::from_secs(10), ended).await;
     ended.expect("who held the turn is disconnected");
     drop((first, third));
-    until("all is given back", async || {
+    WAIT.until("all is given back", async || {
         harness.metric(HELD).await == 0.0
     })
     .await;

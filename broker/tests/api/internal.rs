@@ -17,6 +17,7 @@ use headwater_proto::internal::v1::{
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use headwater_proto::v1::{ListTopicsRequest, WatchMetadataRequest};
+use headwater_wait::Wait;
 use tempfile::TempDir;
 use tokio::task::JoinHandle;
 use tonic::service::interceptor::InterceptedService;
@@ -71,13 +72,10 @@ impl Starting {
     async fn channel(&self) -> Channel {
         let address = format!("http://127.0.0.1:{}", self.port);
         let endpoint = Channel::from_shared(address).unwrap();
-        for _ in 0..200 {
-            if let Ok(channel) = endpoint.connect().await {
-                return channel;
-            }
-            tokio::time::sleep(Duration::from_millis(25)).await;
-        }
-        panic!("the internal listener never came");
+        Wait::seconds(5)
+            .every_ms(25)
+            .until("the internal listener", async || endpoint.connect().await)
+            .await
     }
 
     async fn authenticated(&self, secret: &str, role: &'static str) -> Authenticated {

@@ -6,7 +6,7 @@ use headwater_core::metadata::{Command, DeleteTopic, LocalBackend};
 use headwater_log::OsDisk;
 use tokio_stream::StreamExt as _;
 
-use super::tier::until;
+use super::tier::WAIT;
 use super::*;
 
 #[tokio::test]
@@ -88,7 +88,7 @@ async fn a_deletion_of_which_only_the_confirmation_was_lost_is_confirmed_after_a
     drop(metadata);
     std::fs::remove_dir_all(dir.path().join("topics").join(id.0.to_string())).unwrap();
     let harness = Harness::start_on(dir, &[]).await;
-    until("it is confirmed", async || {
+    WAIT.until("it is confirmed", async || {
         harness.broker.image().tombstones().count() == 0
     })
     .await;

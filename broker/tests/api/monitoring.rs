@@ -1,9 +1,8 @@
 //! The metrics of a cluster, and the dashboard and alerts of the Helm chart that use them.
 
-use std::time::{Duration, Instant};
-
 use headwater_broker::metrics::{GroupLag, GroupTopic};
 use headwater_proto::v1::group_service_client::GroupServiceClient;
+use headwater_wait::Wait;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
@@ -26,16 +25,17 @@ impl Harness {
 
     /// Waits until one scrape has all these samples.
     async fn reports(&self, samples: &[&str]) {
-        let deadline = Instant::now() + Duration::from_secs(60);
-        loop {
-            let text = self.scrape().await;
-            let is_missing = |sample: &&&str| !text.contains(&format!("\nheadwater_{sample}\n"));
-            let Some(missing) = samples.iter().find(is_missing) else {
-                return;
-            };
-            assert!(Instant::now() < deadline, "no {missing} in\n{text}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        Wait::seconds(60)
+            .until("all samples are reported", async || {
+                let text = self.scrape().await;
+                let is_missing =
+                    |sample: &&&str| !text.contains(&format!("\nheadwater_{sample}\n"));
+                match samples.iter().find(is_missing) {
+                    Some(missing) => Err(format!("no {missing} in\n{text}")),
+                    None => Ok(()),
+                }
+            })
+            .await;
     }
 }
 

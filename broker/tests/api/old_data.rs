@@ -3,6 +3,7 @@
 use std::fs;
 
 use headwater_proto::v1::group_service_client::GroupServiceClient;
+use headwater_wait::{Wait, observe};
 
 use super::*;
 
@@ -43,19 +44,16 @@ async fn it_gets_a_tier_as_well() {
         harness.produce("kept", 0, &[value]).await;
     }
     let request = v1::GetTierStatusRequest::default();
-    let started = std::time::Instant::now();
-    loop {
-        let status = harness.tier.get_tier_status(request.clone()).await.unwrap();
-        let partitions = status.into_inner().partitions;
-        if partitions
-            .iter()
-            .any(|partition| partition.local_start_offset > 16)
-        {
-            break;
-        }
-        assert!(started.elapsed().as_secs() < 30, "{partitions:?}");
-        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-    }
+    Wait::seconds(30)
+        .every_ms(100)
+        .until("the old records leave the disk", async || {
+            let status = harness.tier.get_tier_status(request.clone()).await.unwrap();
+            observe(status.into_inner().partitions, |all| {
+                all.iter()
+                    .any(|partition| partition.local_start_offset > 16)
+            })
+        })
+        .await;
     let values = harness.values("kept", 0).await;
     assert_eq!(values[17..], many);
     harness.broker.stop().await.unwrap();

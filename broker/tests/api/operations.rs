@@ -1,10 +1,9 @@
 //! What the people who run a cluster do with its brokers, while records come.
 
-use std::time::{Duration, Instant};
-
 use headwater_broker::findings::FindingReason;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Duty, Image, Partition};
+use headwater_wait::{Wait, observe};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
@@ -38,16 +37,18 @@ async fn cluster() -> Vec<Harness> {
 /// Waits until the metadata, as a broker knows them, are as they should be.
 async fn until(harness: &Harness, is_so: impl Fn(&Image) -> bool) {
     let broker = harness.broker.facade();
-    let started = Instant::now();
-    while !is_so(&broker.image()) {
-        if started.elapsed() > Duration::from_secs(30) {
+    Wait::seconds(30)
+        .every_ms(20)
+        .until("a change of the metadata", async || {
             let (image, quorum) = (broker.image(), broker.metadata.quorum());
+            if is_so(&image) {
+                return Ok(());
+            }
             let brokers: Vec<_> = image.brokers().collect();
             let partitions: Vec<_> = image.all_partitions().collect();
-            panic!("it stays {brokers:#?} {partitions:#?} {quorum:?}");
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+            Err(format!("{brokers:#?} {partitions:#?} {quorum:?}"))
+        })
+        .await;
 }
 
 /// Puts a value into each partition by way of its leader.
@@ -148,18 +149,16 @@ async fn check_that_it_stays_out(retired: Harness, first: &str) {
         ("internal.secret_file", &secret),
     ];
     let started = start_broker(dir.path(), &settings);
-    let told = async {
-        loop {
-            let answer = get(&http, "/readyz").await;
-            if answer.contains("was decommissioned") {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
+    let told = Wait::seconds(60)
+        .every_ms(100)
+        .until("it reports its decommission", async || {
+            observe(get(&http, "/readyz").await, |answer| {
+                answer.contains("was decommissioned")
+            })
+        });
     tokio::select! {
         started = started => panic!("it started: {}", started.is_ok()),
-        told = tokio::time::timeout(Duration::from_secs(60), told) => told.unwrap(),
+        _ = told => {}
     }
 }
 

@@ -21,6 +21,7 @@ use std::time::{Duration, Instant};
 
 use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
+use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinSet;
@@ -43,7 +44,7 @@ const FS: [(&str, &str); 4] = [("tier.url", "fs:"), QUICK[0], QUICK[1], QUICK[2]
 const SEGMENT_BYTES: i64 = 64 << 10;
 
 /// Longer than anything here takes on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(180);
+pub(super) const WAIT: Wait = Wait::seconds(180);
 
 /// A bucket, and what a broker needs to know of it.
 struct Bucket {
@@ -165,15 +166,6 @@ fn assert_no_twins(segments: &[String]) {
     assert_eq!(distinct.len(), segments.len(), "{segments:#?}");
 }
 
-/// Waits until something is so.
-pub(super) async fn until(what: &str, mut so: impl AsyncFnMut() -> bool) {
-    let started = Instant::now();
-    while !so().await {
-        assert!(started.elapsed() < PATIENCE, "it did not come: {what}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-}
-
 impl Harness {
     /// Appends records in batches of ten.
     async fn fill(&mut self, topic: &str, partition: i32, range: std::ops::Range<usize>) {
@@ -208,20 +200,15 @@ impl Harness {
         topic: &str,
         so: impl Fn(&v1::PartitionTierStatus) -> bool,
     ) -> Vec<v1::PartitionTierStatus> {
-        let started = Instant::now();
-        loop {
-            let status = self.tier_of(topic).await;
-            let settled = status.iter().all(|partition| {
-                partition.backlog_segments == 0
-                    && partition.uploading_segments == 0
-                    && so(partition)
-            });
-            if settled {
-                return status;
-            }
-            assert!(started.elapsed() < PATIENCE, "not settled: {status:?}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        let is_settled = |partition: &v1::PartitionTierStatus| {
+            partition.backlog_segments == 0 && partition.uploading_segments == 0 && so(partition)
+        };
+        WAIT.until("the tier settles", async || {
+            observe(self.tier_of(topic).await, |status| {
+                status.iter().all(is_settled)
+            })
+        })
+        .await
     }
 
     /// Reads on from a position until an error or the end; how far it came, and what stopped it.

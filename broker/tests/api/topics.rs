@@ -1,5 +1,7 @@
 //! Topics through the API.
 
+use headwater_wait::Wait;
+
 use super::*;
 
 async fn update(
@@ -233,14 +235,11 @@ async fn a_deleted_topic_is_gone_and_one_of_its_name_starts_empty() {
     assert_ne!(first.topic_id, second.topic_id);
     assert_eq!(harness.values("t", 0).await, Vec::<String>::new());
     let topics = harness.dir.path().join("topics");
-    let gone = async {
-        while topics.join(format!("{}.deleted", first.topic_id)).exists() {
-            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(std::time::Duration::from_secs(20), gone)
-        .await
-        .unwrap();
+    let deleted = topics.join(format!("{}.deleted", first.topic_id));
+    Wait::seconds(20)
+        .every_ms(20)
+        .until("the directory is removed", async || !deleted.exists())
+        .await;
     assert!(!topics.join(&first.topic_id).exists());
 }
 

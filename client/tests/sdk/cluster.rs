@@ -6,6 +6,7 @@ use futures::future::join_all;
 use headwater_client::{
     Client, Consumer, Delivery, Error, Position, Producer, ProducerConfig, ProducerRecord,
 };
+use headwater_wait::{Wait, observe};
 use tokio::time::timeout;
 
 use crate::fake::{self, Fake, Fault};
@@ -258,14 +259,12 @@ async fn a_member_joins_its_group_at_the_coordinator_and_follows_it() {
     assert_eq!(consumer.member_id(), "at-2");
     first.state().coordinator = 3;
     second.stop().await;
-    let moved = async {
-        while consumer.member_id() != "at-3" {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-    };
-    timeout(Duration::from_secs(20), moved)
-        .await
-        .expect("in time");
+    Wait::seconds(20)
+        .every_ms(1)
+        .until("it joins at broker 3", async || {
+            observe(consumer.member_id(), |id| id == "at-3")
+        })
+        .await;
     consumer.close().await.expect("it leaves");
     drop(third);
 }

@@ -1,13 +1,14 @@
 //! The consumer against a broker that ends streams, loses records and grows.
 
 use std::collections::HashMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::{FutureExt as _, TryStreamExt};
 use headwater_client::{
     Client, Compression, Consumer, ConsumerBuilder, ConsumerRecord, Error, OnOutOfRange, Position,
     ProducerConfig, ProducerRecord, Record,
 };
+use headwater_wait::Wait;
 use tokio::time::timeout;
 use tonic::{Code, Status};
 
@@ -364,11 +365,11 @@ async fn a_stream_opens_however_soon_calls_are_dropped() {
     fill(&client, 0, 1).await;
     let builder = client.consumer().topic("t", Position::Earliest);
     let mut consumer = builder.build().await.expect("built");
-    let patience = Instant::now() + Duration::from_secs(10);
-    while consumer.next_batch().now_or_never().is_none() {
-        assert!(Instant::now() < patience, "nothing is read");
-        tokio::time::sleep(Duration::from_millis(1)).await;
-    }
+    let read = async || consumer.next_batch().now_or_never().is_some();
+    Wait::seconds(10)
+        .every_ms(1)
+        .until("a batch is read", read)
+        .await;
 }
 
 #[tokio::test]

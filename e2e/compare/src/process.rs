@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use headwater_e2e::Process;
+use headwater_wait::Wait;
 
 use crate::progress::say;
 
@@ -125,15 +126,9 @@ fn to_the_end(mut pipe: impl Read + Send + 'static) -> Receiver<String> {
 
 /// Waits until a process ends. `None` if it has not by then.
 fn ended(child: &mut Child, deadline: Instant) -> Result<Option<ExitStatus>> {
-    loop {
-        if let Some(status) = child.try_wait()? {
-            return Ok(Some(status));
-        }
-        if deadline < Instant::now() {
-            return Ok(None);
-        }
-        thread::sleep(Duration::from_millis(5));
-    }
+    let wait = Wait::up_to(deadline.saturating_duration_since(Instant::now())).every_ms(5);
+    let ended = wait.try_until_blocking("the process ends", || child.try_wait().transpose());
+    Ok(ended.ok().transpose()?)
 }
 
 /// What a command runs, without its folder.
@@ -295,6 +290,8 @@ fn kib(smaps: &str, name: &str) -> Result<f64> {
 
 #[cfg(test)]
 mod tests {
+    use headwater_wait::observe;
+
     use super::*;
 
     #[test]
@@ -340,11 +337,11 @@ mod tests {
             .args(["-c", "sleep 60 & wait"])
             .spawn()
             .unwrap();
-        let deadline = Instant::now() + Duration::from_secs(10);
-        while tree(shell.id()).unwrap().len() < 2 && Instant::now() < deadline {
-            std::thread::sleep(Duration::from_millis(5));
-        }
-        let pids = tree(shell.id()).unwrap();
+        let pids = Wait::seconds(10)
+            .every_ms(5)
+            .until_blocking("the shell has a child", || {
+                observe(tree(shell.id()).unwrap(), |pids| pids.len() >= 2)
+            });
         assert_eq!(pids.len(), 2);
         assert!(0.0 < usage(&[shell.id()]).unwrap().resident_mib);
         for pid in pids.into_iter().rev() {

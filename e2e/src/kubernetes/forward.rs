@@ -3,11 +3,11 @@
 use std::fs::File;
 use std::net::{Ipv4Addr, TcpStream};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_client::{Client, ClientConfig};
+use headwater_wait::Wait;
 use tempfile::NamedTempFile;
-use tokio::time::sleep;
 
 use super::{Kubernetes, NAMESPACE};
 use crate::Program;
@@ -67,16 +67,18 @@ impl Forward {
             .spawn()
             .unwrap_or_else(|error| panic!("{command:?} cannot be run: {error}"));
         let mut forward = Forward { program, port, log };
-        let deadline = Instant::now() + PATIENCE;
-        while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
-            let ended = forward.program.try_wait().expect("it can be waited for");
-            assert!(
-                ended.is_none() && Instant::now() < deadline,
-                "{command:?} does not listen: {}",
-                forward.log()
-            );
-            sleep(Duration::from_millis(20)).await;
-        }
+        Wait::up_to(PATIENCE)
+            .every_ms(20)
+            .until(&format!("{command:?} listens"), async || {
+                TcpStream::connect((Ipv4Addr::LOCALHOST, port))
+                    .map(drop)
+                    .map_err(|_| {
+                        let ended = forward.program.try_wait().expect("it can be waited for");
+                        assert_eq!(ended, None, "{command:?} has ended: {}", forward.log());
+                        forward.log()
+                    })
+            })
+            .await;
         forward
     }
 

@@ -1,18 +1,14 @@
 //! Waiting, with a bound, and with everything that explains why it was in vain.
 
-use std::time::Duration;
-
+use headwater_wait::Wait;
 use k8s_openapi::api::apps::v1::Deployment;
-use tokio::time::{Instant, sleep};
 
 use super::{Kubernetes, NAMESPACE, Object};
 
 /// No wait of a healthy Kubernetes is nearly as long.
-const PATIENCE: Duration = Duration::from_secs(180);
+const WAIT: Wait = Wait::seconds(180).every_ms(100);
 /// How long an API server that should be there may fail.
-const ASK_PATIENCE: Duration = Duration::from_secs(30);
-/// How often to look.
-const INTERVAL: Duration = Duration::from_millis(100);
+const API_RETRY: Wait = Wait::seconds(30).every_ms(100);
 
 impl Kubernetes {
     /// Waits until a resource is as `holds` wants it, and gives it. Errors of the API server are
@@ -63,16 +59,19 @@ impl Kubernetes {
         &self,
         request: impl AsyncFn() -> kube::Result<T>,
     ) -> kube::Result<T> {
-        let deadline = Instant::now() + ASK_PATIENCE;
-        loop {
-            match request().await {
-                Err(kube::Error::Api(status)) if status.code < 500 => {
-                    return Err(kube::Error::Api(status));
-                }
-                Err(_) if Instant::now() < deadline => sleep(INTERVAL).await,
-                answer => return answer,
+        let mut last_error = None;
+        let poll = async || match request().await {
+            Err(kube::Error::Api(status)) if status.code < 500 => {
+                Some(Err(kube::Error::Api(status)))
             }
-        }
+            Err(error) => {
+                last_error = Some(error);
+                None
+            }
+            answer => Some(answer),
+        };
+        let answer = API_RETRY.try_until("the API server responds", poll).await;
+        answer.unwrap_or_else(|_| Err(last_error.expect("a timeout follows an error")))
     }
 
     /// Waits until there is something.
@@ -88,17 +87,9 @@ impl Kubernetes {
         namespace: &str,
         look: impl AsyncFn() -> Result<T, String>,
     ) -> T {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            let seen = match look().await {
-                Ok(found) => return found,
-                Err(seen) => seen,
-            };
-            if deadline < Instant::now() {
-                let diagnosis = self.diagnosis(namespace).await;
-                panic!("not within {PATIENCE:?}: {what}. Last seen:\n{seen}\n{diagnosis}");
-            }
-            sleep(INTERVAL).await;
+        match WAIT.try_until(what, look).await {
+            Ok(found) => found,
+            Err(error) => panic!("{error}\n{}", self.diagnosis(namespace).await),
         }
     }
 }

@@ -1,14 +1,11 @@
 //! Clusters with custom settings, driven by the command line.
 
-use std::fmt::Debug;
-use std::time::{Duration, Instant};
-
 use headwater_e2e::{Broker, BrokerOptions, headwater, start_cluster};
+use headwater_wait::{Wait, observe};
 use serde_json::Value;
 use tempfile::TempDir;
 
-const TIMEOUT: Duration = Duration::from_secs(90);
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+pub(crate) const WAIT: Wait = Wait::seconds(90).every_ms(100);
 
 /// Starts brokers with the same settings. The broker at index 0 has id 1.
 pub(crate) fn start(brokers: usize, settings: &[&str]) -> (Vec<Broker>, TempDir) {
@@ -26,7 +23,9 @@ pub(crate) fn wait_until_live(broker: &Broker, count: usize) {
         let brokers = brokers["brokers"].as_array().unwrap().iter();
         brokers.filter(|it| it["state"] == "live").count() == count
     };
-    wait_for(|| json(broker, "cluster brokers"), live);
+    WAIT.until_blocking(&format!("{count} brokers are live"), || {
+        observe(json(broker, "cluster brokers"), live)
+    });
 }
 
 /// Runs a command that must succeed, and returns its standard output.
@@ -44,18 +43,6 @@ pub(crate) fn json(broker: &Broker, line: &str) -> Value {
 pub(crate) fn health(broker: &Broker) -> String {
     let output = headwater(&broker.endpoint(), &["cluster", "health", "-o", "json"]);
     String::from_utf8(output.stdout).unwrap()
-}
-
-pub(crate) fn wait_for<T: Debug>(mut poll: impl FnMut() -> T, is_done: impl Fn(&T) -> bool) -> T {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        let value = poll();
-        if is_done(&value) {
-            return value;
-        }
-        assert!(Instant::now() < deadline, "timed out at {value:#?}");
-        std::thread::sleep(POLL_INTERVAL);
-    }
 }
 
 pub(crate) fn restart(broker: &mut Broker) {

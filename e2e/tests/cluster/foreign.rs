@@ -4,8 +4,8 @@ use headwater_client::types::TopicConfig;
 use headwater_e2e::{Broker, BrokerOptions, free_port};
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::quorum::{await_voters, eventually, set};
-use crate::stage::Cluster;
+use crate::quorum::{await_voters, set};
+use crate::stage::{Cluster, WAIT};
 
 fn signal_all(cluster: &Cluster, signal: Signal) {
     for broker in cluster.brokers.values() {
@@ -39,7 +39,7 @@ async fn brokers_of_another_cluster_are_rejected() {
 
     signal_all(&old, Signal::CONT);
     old.quorum_leader().await;
-    eventually("the old brokers are rejected", async || {
+    WAIT.until("the old brokers are rejected", async || {
         let quorum = admin.quorum().await.unwrap();
         assert_eq!((quorum.leader, quorum.term), (1, term));
         first.log().contains("a broker of another cluster")

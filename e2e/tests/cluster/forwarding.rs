@@ -3,7 +3,8 @@
 use headwater_client::types::TopicConfig;
 use headwater_e2e::{BrokerOptions, free_port, headwater, start_cluster};
 
-use crate::quorum::{await_voters, eventually};
+use crate::quorum::await_voters;
+use crate::stage::WAIT;
 
 const PRODUCERS_PER_FOLLOWER: usize = 3;
 const PRODUCE: &str = "perf produce --topic t --record-size 64KiB --count 300 --warm-up 0s";
@@ -25,7 +26,7 @@ async fn producing_through_both_followers_does_not_deadlock() {
     let created = admin.create_topic("t", 1, TopicConfig::default(), false);
     created.await.unwrap();
     let partition = async || admin.list_partitions("t").await.unwrap().remove(0);
-    eventually("all replicas are in sync", async || {
+    WAIT.until("all replicas are in sync", async || {
         partition().await.in_sync_replicas.len() == 3
     })
     .await;

@@ -13,7 +13,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use crate::quorum::{await_voters, eventually, set};
+use crate::quorum::{await_voters, set};
+use crate::stage::WAIT;
 
 const PARTITIONS: u32 = 3;
 /// Their names spread them over all coordinators.
@@ -117,7 +118,7 @@ async fn clients_leave_an_isolated_broker() {
             }
             member.commit().await.unwrap();
         }
-        eventually("kcat reads every partition", async || {
+        WAIT.until("kcat reads every partition", async || {
             let read = std::fs::read_to_string(output.path()).unwrap();
             read.matches(value).count() == PARTITIONS as usize
         })
@@ -128,17 +129,17 @@ async fn clients_leave_an_isolated_broker() {
     link.send_replace(false);
     let is_ready = || brokers[2].http_get("/readyz").is_some();
     timeout(TIMEOUT, round("during")).await.unwrap();
-    eventually("it is unready", async || !is_ready()).await;
+    WAIT.until("it is unready", async || !is_ready()).await;
     assert!(!leaders(&client()).await.contains(&3));
 
     link.send_replace(true);
-    eventually("it is ready again", async || is_ready()).await;
+    WAIT.until("it is ready again", async || is_ready()).await;
 }
 
 /// Creates a topic with one partition that the third broker leads, and returns that partition.
 async fn create_topic(client: &Client) -> usize {
     let admin = client.admin();
-    eventually("all brokers are live", async || {
+    WAIT.until("all brokers are live", async || {
         let brokers = admin.brokers().await.unwrap();
 
         brokers.iter().all(|it| it.state() != BrokerState::Fenced)
@@ -171,7 +172,7 @@ async fn a_lone_survivor_stays_ready_and_serves_reads() {
     brokers[0].kill();
     brokers[1].kill();
     let survivor = &brokers[2];
-    eventually("it has lost the quorum", async || {
+    WAIT.until("it has lost the quorum", async || {
         survivor.log()[logged..].contains("NoQuorum")
     })
     .await;

@@ -1,28 +1,27 @@
 //! Leadership leaves a broker that cannot take writes, and returns to the preferred replica.
 
-use std::time::{Duration, Instant};
-
 use bytes::Bytes;
 use headwater_client::types::{Partition, TopicConfig};
 use headwater_client::{Client, Record};
 use headwater_e2e::{
     BrokerOptions, History, SmallDisk, headwater, read_all, require_root, start_cluster,
 };
+use headwater_wait::{Wait, observe};
 
 use crate::stage::Cluster;
 
 const TOPIC: &str = Cluster::TOPIC;
 
 async fn wait_for_all(client: &Client, what: &str, holds: impl Fn(&Partition) -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    loop {
-        let partitions = client.admin().list_partitions(TOPIC).await;
-        if partitions.as_ref().is_ok_and(|all| all.iter().all(&holds)) {
-            return;
-        }
-        assert!(Instant::now() < deadline, "not {what}: {partitions:#?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    Wait::seconds(60)
+        .every_ms(100)
+        .until(what, async || {
+            observe(client.admin().list_partitions(TOPIC).await, |partitions| {
+                partitions.as_ref().is_ok_and(|all| all.iter().all(&holds))
+            })
+        })
+        .await
+        .unwrap();
 }
 
 fn is_in_sync(partition: &Partition) -> bool {

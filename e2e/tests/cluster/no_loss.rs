@@ -4,9 +4,10 @@ use std::path::Path;
 use std::process::Command;
 
 use headwater_e2e::{Broker, headwater};
+use headwater_wait::observe;
 use serde_json::Value;
 
-use crate::fixture::{health, json, run, start, wait_for, wait_until_live};
+use crate::fixture::{WAIT, health, json, run, start, wait_until_live};
 
 /// Produces numbered lines of 1,000 bytes that begin with `prefix`.
 fn produce(broker: &Broker, prefix: &str, count: usize, flags: &str) {
@@ -23,7 +24,9 @@ fn produce(broker: &Broker, prefix: &str, count: usize, flags: &str) {
 /// Waits until the topic can be read, and returns the three-letter prefix of each record.
 fn consume(broker: &Broker) -> Vec<String> {
     let consume = || headwater(&broker.endpoint(), &["consume", "t"]);
-    let output = wait_for(consume, |output| output.status.success());
+    let output = WAIT.until_blocking("the topic can be read", || {
+        observe(consume(), |output| output.status.success())
+    });
     let text = String::from_utf8(output.stdout).unwrap();
     text.lines().map(|line| line[..3].to_owned()).collect()
 }
@@ -34,10 +37,11 @@ fn partition(broker: &Broker) -> Value {
 
 fn wait_for_isr(broker: &Broker, isr: &[u32]) {
     let isr = Value::from(isr);
-    wait_for(
-        || partition(broker),
-        |it| it["in_sync_replicas"] == isr && it["leader"].as_i64() > Some(0),
-    );
+    WAIT.until_blocking(&format!("a leader and the ISR {isr}"), || {
+        observe(partition(broker), |it| {
+            it["in_sync_replicas"] == isr && it["leader"].as_i64() > Some(0)
+        })
+    });
 }
 
 fn directory(broker: &Broker) -> std::path::PathBuf {
@@ -68,9 +72,9 @@ fn a_replica_that_moves_away_and_back_copies_the_log_again() {
     produce(first, "one", 20_000, "");
     let (on_first, on_second) = (directory(first), directory(&brokers[1]));
     run(first, "topic edit t --replication-factor 1");
-    wait_for(|| on_second.exists(), |exists| !exists);
+    WAIT.until_blocking("broker 2 deletes its replica", || !on_second.exists());
     run(first, "cluster move t 0 --to 2 --yes --wait");
-    wait_for(|| on_first.exists(), |exists| !exists);
+    WAIT.until_blocking("broker 1 deletes its replica", || !on_first.exists());
     assert_eq!(consume(first).len(), 20_000);
 }
 
@@ -178,7 +182,9 @@ fn a_returning_replica_drops_records_that_differ_from_the_tier() {
     );
     produce(&brokers[0], "new", 300, "--batch-size 1KiB");
     let first_segment = directory(&brokers[4]).join(format!("{:020}.log", 0));
-    wait_for(|| first_segment.exists(), |exists| !exists);
+    WAIT.until_blocking("the first segment leaves the disk", || {
+        !first_segment.exists()
+    });
     run(&brokers[0], "topic edit t --local-retention 1d");
     run(&brokers[0], "cluster move t 0 --to 1,4 --yes");
     wait_for_isr(&brokers[0], &[1, 5]);
@@ -221,10 +227,11 @@ fn records_that_the_leader_has_replaced_are_kept_until_the_loss_is_accepted() {
     brokers[3].restart();
     produce(&brokers[0], "new", 5, "");
     brokers[4].restart();
-    wait_for(
-        || health(&brokers[0]),
-        |it| it.contains("TRUNCATION_REFUSED") && it.contains("records 10 to 19"),
-    );
+    WAIT.until_blocking("TRUNCATION_REFUSED is raised", || {
+        observe(health(&brokers[0]), |it| {
+            it.contains("TRUNCATION_REFUSED") && it.contains("records 10 to 19")
+        })
+    });
     assert_eq!(partition(&brokers[0])["in_sync_replicas"], Value::from([4]));
 
     run(
@@ -232,9 +239,8 @@ fn records_that_the_leader_has_replaced_are_kept_until_the_loss_is_accepted() {
         "cluster elect-leader t 0 --broker 4 --accept-loss --yes",
     );
     wait_for_isr(&brokers[0], &[4, 5]);
-    wait_for(
-        || health(&brokers[0]),
-        |it| !it.contains("TRUNCATION_REFUSED"),
-    );
+    WAIT.until_blocking("TRUNCATION_REFUSED is cleared", || {
+        observe(health(&brokers[0]), |it| !it.contains("TRUNCATION_REFUSED"))
+    });
     assert_eq!(consume(&brokers[0]).len(), 15);
 }

@@ -3,8 +3,9 @@
 use std::fs;
 
 use headwater_e2e::{Broker, headwater, read_all};
+use headwater_wait::observe;
 
-use crate::fixture::{health, json, run, start, wait_for, wait_until_live};
+use crate::fixture::{WAIT, health, json, run, start, wait_until_live};
 
 fn produce(broker: &Broker) {
     run(
@@ -22,8 +23,10 @@ async fn in_sync(broker: &Broker, count: usize) {
             .unwrap_or_default()
     };
     tokio::task::block_in_place(|| {
-        wait_for(list, |all| {
-            !all.is_empty() && all.iter().all(|it| it.in_sync_replicas.len() == count)
+        WAIT.until_blocking(&format!("{count} replicas are in sync"), || {
+            observe(list(), |all| {
+                !all.is_empty() && all.iter().all(|it| it.in_sync_replicas.len() == count)
+            })
         })
     });
 }

@@ -1,20 +1,20 @@
 //! Reports cover all brokers, whichever one is asked.
 
-use std::time::{Duration, Instant};
-
 use headwater_e2e::{BrokerOptions, headwater, start_cluster};
+use headwater_wait::{Wait, observe};
 
 /// Repeats a command until its output contains `expected`. Returns whether it succeeded then.
 fn shows(endpoint: &str, line: &str, expected: &str) -> bool {
-    let deadline = Instant::now() + Duration::from_secs(40);
-    loop {
-        let output = headwater(endpoint, &line.split(' ').collect::<Vec<_>>());
-        if String::from_utf8_lossy(&output.stdout).contains(expected) {
-            return output.status.success();
-        }
-        assert!(Instant::now() < deadline, "no {expected:?} in {output:?}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
+    let output = Wait::seconds(40).every_ms(100).until_blocking(
+        &format!("{expected:?} in `{line}`"),
+        || {
+            let output = headwater(endpoint, &line.split(' ').collect::<Vec<_>>());
+            observe(output, |output| {
+                String::from_utf8_lossy(&output.stdout).contains(expected)
+            })
+        },
+    );
+    output.status.success()
 }
 
 #[test]

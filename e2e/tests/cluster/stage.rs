@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_client::types::{BrokerState, Partition, TopicConfig};
 use headwater_client::{Client, ClientConfig};
 use headwater_e2e::{Broker, BrokerOptions, start_cluster};
+use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 
 use crate::replicas::difference;
 
 /// How long the cluster may take to be whole again.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two looks at what is waited for.
-const LOOK_INTERVAL: Duration = Duration::from_millis(50);
+pub(crate) const WAIT: Wait = Wait::seconds(60);
 /// So small that a log has many.
 const SEGMENT_BYTES: u64 = 1 << 20;
 
@@ -70,65 +69,53 @@ impl Cluster {
     /// Waits until every partition has a leader and all its replicas are in sync.
     pub(crate) async fn whole(&self) -> Vec<Partition> {
         let admin = self.client().await.admin();
-        let deadline = Instant::now() + PATIENCE;
-        loop {
+        WAIT.until("all partitions are whole", async || {
             let partitions = admin.list_partitions(Cluster::TOPIC).await;
-            if let Ok(partitions) = &partitions
-                && partitions.iter().all(|partition| self.is_whole(partition))
-            {
-                return partitions.clone();
-            }
-            let late = deadline < Instant::now();
-            assert!(!late, "not whole within {PATIENCE:?}: {partitions:#?}");
-            tokio::time::sleep(LOOK_INTERVAL).await;
-        }
+            observe(partitions.map_err(|error| error.to_string())?, |all| {
+                all.iter().all(|partition| self.is_whole(partition))
+            })
+        })
+        .await
     }
 
     /// Waits until one broker alone says that it leads the quorum; its id.
     pub(crate) async fn quorum_leader(&self) -> i32 {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            let leads = |broker: &Broker| {
-                let metrics = broker.http_get("/metrics").unwrap_or_default();
-                metrics
-                    .lines()
-                    .any(|line| line == "headwater_quorum_leader 1")
-            };
+        let leads = |broker: &Broker| {
+            let metrics = broker.http_get("/metrics").unwrap_or_default();
+            metrics
+                .lines()
+                .any(|line| line == "headwater_quorum_leader 1")
+        };
+        let leaders = WAIT.until("one broker leads the quorum", async || {
             let brokers = self.brokers.iter();
             let leaders: Vec<i32> = brokers
                 .filter_map(|(id, broker)| leads(broker).then_some(*id))
                 .collect();
-            if let [leader] = leaders[..] {
-                return leader;
-            }
-            let late = deadline < Instant::now();
-            assert!(!late, "brokers {leaders:?} lead the quorum");
-            tokio::time::sleep(LOOK_INTERVAL).await;
-        }
+            observe(leaders, |leaders| leaders.len() == 1)
+        });
+        leaders.await[0]
     }
 
     /// Waits until the quorum has fenced a broker that is down.
     pub(crate) async fn fenced(&self, id: i32) {
         let admin = self.client().await.admin();
-        let deadline = Instant::now() + PATIENCE;
-        loop {
+        WAIT.until(&format!("broker {id} is fenced"), async || {
             let brokers = admin.brokers().await.unwrap_or_default();
             let broker = brokers.iter().find(|broker| broker.broker_id == id);
-            if broker.is_some_and(|broker| broker.state() == BrokerState::Fenced) {
-                return;
-            }
-            assert!(Instant::now() < deadline, "not fenced: {broker:?}");
-            tokio::time::sleep(LOOK_INTERVAL).await;
-        }
+            observe(broker.map(|broker| broker.state()), |state| {
+                *state == Some(BrokerState::Fenced)
+            })
+        })
+        .await;
     }
 
     /// Waits until a partition has committed an offset.
     pub(crate) async fn commits(&self, partition: i32, offset: u64) {
-        let deadline = Instant::now() + PATIENCE;
-        while self.whole().await[partition as usize].high_watermark <= offset as i64 {
-            assert!(Instant::now() < deadline, "{offset} is not committed");
-            tokio::time::sleep(LOOK_INTERVAL).await;
-        }
+        WAIT.until(&format!("offset {offset} is committed"), async || {
+            let high_watermark = self.whole().await[partition as usize].high_watermark;
+            observe(high_watermark, |end| *end > offset as i64)
+        })
+        .await;
     }
 
     fn is_whole(&self, partition: &Partition) -> bool {
@@ -140,30 +127,21 @@ impl Cluster {
     /// Waits until a broker says that all of these partitions are led under newer epochs.
     pub(crate) async fn hears_of_newer_leaders(&self, broker: i32, led: &[Partition]) {
         let admin = self.brokers[&broker].client().await.admin();
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            let metadata = admin.metadata(&[Cluster::TOPIC]).await;
-            let heard = metadata.as_ref().is_ok_and(|metadata| {
-                let known: Vec<_> = metadata
-                    .topics
-                    .iter()
-                    .flat_map(|it| &it.partitions)
-                    .collect();
-                led.iter().all(|led| {
-                    let mut same = known.iter().filter(|it| it.partition == led.partition);
-                    same.any(|it| led.leader_epoch < it.leader_epoch)
+        WAIT.until(
+            &format!("broker {broker} knows newer leaders"),
+            async || {
+                let metadata = admin.metadata(&[Cluster::TOPIC]).await;
+                let topics = metadata.map_err(|error| error.to_string())?.topics;
+                let known: Vec<_> = topics.into_iter().flat_map(|it| it.partitions).collect();
+                observe(known, |known| {
+                    led.iter().all(|led| {
+                        let mut same = known.iter().filter(|it| it.partition == led.partition);
+                        same.any(|it| led.leader_epoch < it.leader_epoch)
+                    })
                 })
-            });
-            if heard {
-                return;
-            }
-            let late = deadline < Instant::now();
-            assert!(
-                !late,
-                "broker {broker} knows of no newer leaders: {metadata:#?}"
-            );
-            tokio::time::sleep(LOOK_INTERVAL).await;
-        }
+            },
+        )
+        .await;
     }
 
     /// Waits until all copies of each partition are the same. Nobody may write any more.
@@ -177,11 +155,10 @@ impl Cluster {
                 topic.join(partition.to_string())
             };
             let folders: Vec<PathBuf> = self.brokers.values().map(folder).collect();
-            let deadline = Instant::now() + PATIENCE;
-            while let Some(difference) = difference(&folders) {
-                assert!(Instant::now() < deadline, "{difference}");
-                tokio::time::sleep(LOOK_INTERVAL).await;
-            }
+            WAIT.until("the replicas are equal", async || {
+                difference(&folders).map_or(Ok(()), Err)
+            })
+            .await;
         }
     }
 }

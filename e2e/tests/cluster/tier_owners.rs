@@ -1,6 +1,8 @@
 //! The tier keeps working after a broker is retired.
 
-use crate::fixture::{health, restart, run, start, wait_for};
+use headwater_wait::observe;
+
+use crate::fixture::{WAIT, health, restart, run, start};
 
 #[test]
 #[ignore = "needs several broker processes, and is slow"]
@@ -13,12 +15,16 @@ fn brokers_that_restart_after_a_decommission_keep_the_tier() {
         let owners = clusters.flat_map(|cluster| std::fs::read_dir(cluster.path().join("owner")));
         owners.flatten().count()
     };
-    wait_for(owners, |owners| *owners == 2);
+    WAIT.until_blocking("the tier has two owners", || {
+        observe(owners(), |owners| *owners == 2)
+    });
     run(&brokers[0], "broker decommission 2 --yes --wait");
     drop(brokers.pop());
 
     restart(&mut brokers[0]);
     let superseded = || health(&brokers[0]).contains("TIER_SUPERSEDED");
-    wait_for(|| owners() == 3 || superseded(), |settled| *settled);
+    WAIT.until_blocking("a third owner or TIER_SUPERSEDED", || {
+        owners() == 3 || superseded()
+    });
     assert!(!superseded());
 }

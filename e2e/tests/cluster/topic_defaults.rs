@@ -1,8 +1,9 @@
 //! Topic defaults change only when every broker is configured with the new values.
 
 use headwater_e2e::Broker;
+use headwater_wait::observe;
 
-use crate::fixture::{health, restart, run, start, wait_for, wait_until_live};
+use crate::fixture::{WAIT, health, restart, run, start, wait_until_live};
 
 const DIFFER: &str = "TOPIC_DEFAULTS_DIFFER";
 
@@ -30,7 +31,9 @@ fn topic_defaults_change_only_when_all_brokers_agree() {
     brokers[0].set("topics.retention_time=3d");
     restart(&mut brokers[0]);
     for broker in &brokers {
-        wait_for(|| keeps_forever(broker), |forever| !forever);
-        wait_for(|| health(broker), |health| !health.contains(DIFFER));
+        WAIT.until_blocking("the new default applies", || !keeps_forever(broker));
+        WAIT.until_blocking("the finding is cleared", || {
+            observe(health(broker), |health| !health.contains(DIFFER))
+        });
     }
 }

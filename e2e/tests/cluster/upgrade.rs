@@ -7,7 +7,7 @@ use std::process::Command;
 
 use headwater_e2e::Program;
 
-use crate::admin::fleet::{Fleet, eventually, topic};
+use crate::admin::fleet::{Fleet, WAIT, topic};
 use crate::admin::operation::Operation;
 use crate::admin::records::{BUSY, IDLE, Records};
 
@@ -65,9 +65,11 @@ async fn upgrade(released: PathBuf) {
         }
     }
 
-    eventually(async || match feature_levels(&fleet).await {
-        levels if levels == [FEATURE_LEVEL; 3] => Ok(()),
-        levels => Err(format!("the feature levels are {levels:?}")),
+    WAIT.until("the feature level rises", async || {
+        match feature_levels(&fleet).await {
+            levels if levels == [FEATURE_LEVEL; 3] => Ok(()),
+            levels => Err(format!("the feature levels are {levels:?}")),
+        }
     })
     .await;
     for operation in [
@@ -120,9 +122,11 @@ async fn feature_levels(fleet: &Fleet) -> Vec<i32> {
 async fn tier_has_records(fleet: &Fleet) {
     let leader = topic(&fleet.settled(|_| true).await, IDLE[1]).partitions[0].leader;
     let admin = fleet.brokers[&leader].client().await.admin();
-    eventually(async || match admin.tier_status(&[IDLE[1]]).await {
-        Ok(status) if status.partitions.iter().any(|it| it.tiered_segments > 0) => Ok(()),
-        status => Err(format!("nothing is uploaded: {status:?}")),
+    WAIT.until("an upload", async || {
+        match admin.tier_status(&[IDLE[1]]).await {
+            Ok(status) if status.partitions.iter().any(|it| it.tiered_segments > 0) => Ok(()),
+            status => Err(format!("nothing is uploaded: {status:?}")),
+        }
     })
     .await;
 }
@@ -143,7 +147,8 @@ fn consume_as_group(fleet: &Fleet, tool: &Path, offset: &mut usize) {
 async fn reports_work(fleet: &Fleet, tool: &Path) {
     for broker in fleet.brokers.values() {
         for report in REPORTS {
-            eventually(async || run(tool, &broker.endpoint(), report)).await;
+            WAIT.until(report, async || run(tool, &broker.endpoint(), report))
+                .await;
         }
     }
 }

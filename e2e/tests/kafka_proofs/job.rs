@@ -6,12 +6,13 @@ use std::process::Command;
 use std::time::Duration;
 
 use headwater_e2e::{Process, kafka_clients};
+use headwater_wait::Wait;
 use tempfile::TempDir;
 
 /// How long a program may take for one step.
 const PATIENCE: Duration = Duration::from_secs(240);
 /// Between two checks of a condition, which may start a process each.
-const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL_MS: u64 = 500;
 /// Lines of each output that a failed test shows.
 const LINES_SHOWN: usize = 40;
 
@@ -65,13 +66,15 @@ impl Job {
     /// Waits until a condition holds. The program must not end before.
     #[track_caller]
     pub(crate) fn until(&mut self, what: &str, mut holds: impl FnMut(&Job) -> bool) {
-        let start = std::time::Instant::now();
-        while !holds(self) {
-            assert!(start.elapsed() < PATIENCE, "timed out: {what}");
-            std::thread::sleep(CHECK_INTERVAL);
-            let ended = self.process.wait(Duration::ZERO);
-            assert_eq!(ended, None, "the program ended before: {what}");
-        }
+        let wait = Wait::up_to(PATIENCE).every_ms(CHECK_INTERVAL_MS);
+        wait.until_blocking(what, || {
+            let is_done = holds(self);
+            if !is_done {
+                let ended = self.process.wait(Duration::ZERO);
+                assert_eq!(ended, None, "the program ended before: {what}");
+            }
+            is_done
+        });
     }
 
     /// Waits for the end of the program, and returns whether it succeeded.

@@ -9,6 +9,7 @@ use headwater_e2e::kubernetes::{
     Forward, Kubernetes, NAMESPACE, ObjectStorage, cluster, expect_intact, kubectl, produce, topic,
     uid,
 };
+use headwater_wait::{Wait, observe};
 use k8s_openapi::api::core::v1::{Pod, Secret};
 
 const PARTITIONS: u32 = 2;
@@ -171,20 +172,18 @@ async fn intact(kube: &Kubernetes, history: &History) {
 /// Waits until only active segments are on the disk.
 async fn settled(forward: &Forward) -> Vec<PartitionTierStatus> {
     let admin = forward.client().await.admin();
-    let start = Instant::now();
-    loop {
-        let status = admin.tier_status(&[&full()]).await.unwrap().partitions;
-        let is_settled = |partition: &PartitionTierStatus| {
-            partition.backlog_segments == 0
-                && partition.uploading_segments == 0
-                && partition.local_bytes <= SEGMENT_BYTES
-        };
-        if status.iter().all(is_settled) {
-            return status;
-        }
-        assert!(start.elapsed().as_secs() < 60, "{status:#?}");
-        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-    }
+    let is_settled = |partition: &PartitionTierStatus| {
+        partition.backlog_segments == 0
+            && partition.uploading_segments == 0
+            && partition.local_bytes <= SEGMENT_BYTES
+    };
+    Wait::seconds(60)
+        .every_ms(100)
+        .until("the tier settles", async || {
+            let status = admin.tier_status(&[&full()]).await.unwrap().partitions;
+            observe(status, |status| status.iter().all(is_settled))
+        })
+        .await
 }
 
 fn headwater(forward: &Forward, arguments: &[&str]) -> String {

@@ -1,9 +1,8 @@
 //! Brokers and both services, all that the example needs.
 
-use std::time::Duration;
-
 use headwater_client::types::Partition;
 use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
+use headwater_wait::{Wait, observe};
 use reqwest::Client;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -12,8 +11,7 @@ use crate::customers::Accepted;
 use crate::database::Database;
 use crate::services::Service;
 
-/// Between two looks at what was processed.
-const LOOK_INTERVAL: Duration = Duration::from_millis(50);
+const WAIT: Wait = Wait::up_to(crate::PATIENCE);
 
 /// The example's processes. Killed when dropped, the services first.
 pub(crate) struct Shop {
@@ -84,13 +82,13 @@ impl Shop {
             assert_eq!(partition.replicas.len(), self.brokers.len());
             partition.in_sync_replicas.len() == self.brokers.len()
         };
-        loop {
+        WAIT.until("all replicas are in sync", async || {
             let partitions = admin.list_partitions("orders").await;
-            if partitions.is_ok_and(|partitions| partitions.iter().all(is_replicated)) {
-                return;
-            }
-            tokio::time::sleep(LOOK_INTERVAL).await;
-        }
+            observe(partitions.map_err(|error| error.to_string())?, |all| {
+                all.iter().all(is_replicated)
+            })
+        })
+        .await;
     }
 
     /// Waits until the last order of each customer is in the database, and so all before it.
@@ -98,9 +96,12 @@ impl Shop {
         for (customer, orders) in accepted {
             let url = format!("{}/orders?customer={customer}", self.processor.url());
             let last = &orders.last().expect("each customer has ordered").id;
-            while newest(&self.http, &url).await.as_ref() != Some(last) {
-                tokio::time::sleep(LOOK_INTERVAL).await;
-            }
+            WAIT.until(&format!("order {last} is processed"), async || {
+                observe(newest(&self.http, &url).await, |id| {
+                    id.as_ref() == Some(last)
+                })
+            })
+            .await;
         }
     }
 }

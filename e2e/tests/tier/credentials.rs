@@ -1,8 +1,7 @@
 //! Credentials: where they may be, and what happens when they are wrong, or change while a broker runs.
 
-use std::time::Duration;
-
 use headwater_e2e::{Account, Versitygw};
+use headwater_wait::{Wait, observe};
 
 use crate::emulators::{Azurite, FakeGcs, serve};
 use crate::s3_server::S3Server;
@@ -144,15 +143,14 @@ async fn credentials_for_google_come_from_the_environment() {
 /// A broker serves without them, and says where it has looked.
 async fn denied_with(url: &str, variables: &[(&str, &str)], secret: &str) -> String {
     let stage = Stage::in_environment(url, variables);
-    let deadline = std::time::Instant::now() + Duration::from_secs(30);
-    let log = loop {
-        let log = stage.broker.log();
-        if log.contains("the tier does not answer") {
-            break log;
-        }
-        assert!(std::time::Instant::now() < deadline, "{log}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    };
+    let log = Wait::seconds(30)
+        .every_ms(20)
+        .until("the broker logs the denial", async || {
+            observe(stage.broker.log(), |log| {
+                log.contains("the tier does not answer")
+            })
+        })
+        .await;
     for place in [
         "check the credentials",
         "credentials are looked for in",

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use headwater_client::types::{PartitionTierStatus, TopicConfig};
 use headwater_client::{Client, Record};
 use headwater_e2e::{History, SmallDisk, Versitygw, read_all, require_root};
+use headwater_wait::Wait;
 
 use crate::stage::{Credentials, Stage, bucket_settings, files, together};
 
@@ -245,14 +246,13 @@ impl Producing {
 
     /// Waits until a batch is taken again.
     async fn recovers(&mut self, patience: Duration) {
-        let deadline = Instant::now() + patience;
-        while let Err(reason) = self.append().await {
-            assert_eq!(reason, FULL);
-            assert!(
-                Instant::now() < deadline,
-                "refused all of {patience:?}, although there is room to be had"
-            );
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+        Wait::up_to(patience)
+            .every_ms(100)
+            .until("the broker accepts records again", async || {
+                self.append()
+                    .await
+                    .inspect_err(|reason| assert_eq!(reason, FULL))
+            })
+            .await;
     }
 }

@@ -1,14 +1,14 @@
 //! A broker with a tier, and what is said and seen of it.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use headwater_client::types::{Finding, PartitionTierStatus};
 use headwater_e2e::{Account, Broker, BrokerOptions, SmallDisk, headwater};
+use headwater_wait::{Wait, observe};
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 /// How long uploads may take to catch up.
-const PATIENCE: Duration = Duration::from_secs(120);
+const WAIT: Wait = Wait::seconds(120);
 
 /// The smallest that a segment may be.
 pub(crate) const SMALLEST: u64 = 64 << 10;
@@ -207,18 +207,10 @@ impl Stage {
         topic: &str,
         so: impl Fn(&PartitionTierStatus) -> bool,
     ) -> Vec<PartitionTierStatus> {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            let status = self.status(topic).await;
-            if status.iter().all(&so) {
-                return status;
-            }
-            assert!(
-                Instant::now() < deadline,
-                "not in the tier within {PATIENCE:?}: {status:#?}"
-            );
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        WAIT.until(&format!("a tier status of {topic}"), async || {
+            observe(self.status(topic).await, |status| status.iter().all(&so))
+        })
+        .await
     }
 
     fn is_settled(&self, partition: &PartitionTierStatus) -> bool {
@@ -235,19 +227,16 @@ impl Stage {
 
     /// Waits until the broker says, or does not say any more, that something is wrong.
     pub(crate) async fn finding(&self, reason: &str, wanted: bool) -> Option<Finding> {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            let findings = self.findings().await;
-            let found = findings.iter().find(|finding| finding.reason == reason);
-            if found.is_some() == wanted {
-                return found.cloned();
-            }
-            assert!(
-                Instant::now() < deadline,
-                "{reason}, wanted {wanted}, not within {PATIENCE:?}: {findings:#?}"
-            );
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+        let has_reason = |finding: &Finding| finding.reason == reason;
+        let findings = WAIT
+            .every_ms(200)
+            .until(&format!("{reason} is raised: {wanted}"), async || {
+                observe(self.findings().await, |all| {
+                    all.iter().any(has_reason) == wanted
+                })
+            })
+            .await;
+        findings.into_iter().find(has_reason)
     }
 
     /// The sum of a metric's values.
@@ -270,11 +259,10 @@ impl Stage {
 
     /// Waits until the broker's disk has as many files of segments: they go one by one.
     pub(crate) async fn await_local_segments(&self, wanted: usize) {
-        let deadline = Instant::now() + PATIENCE;
-        while self.local_segments() != wanted {
-            assert!(Instant::now() < deadline, "{}", self.local_segments());
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        WAIT.until(&format!("{wanted} local segments"), async || {
+            observe(self.local_segments(), |count| *count == wanted)
+        })
+        .await;
     }
 
     fn local_segments(&self) -> usize {

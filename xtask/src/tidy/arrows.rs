@@ -149,13 +149,18 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-e2e",
-        ours: &["headwater-client", "headwater-crds"],
+        ours: &["headwater-client", "headwater-crds", "headwater-wait"],
         others: AnyBut(WIRE),
     },
     Rule {
         krate: "headwater-compare",
-        ours: &["headwater-client", "headwater-e2e"],
+        ours: &["headwater-client", "headwater-e2e", "headwater-wait"],
         others: AnyBut(WIRE),
+    },
+    Rule {
+        krate: "headwater-wait",
+        ours: &[],
+        others: Only(&["tokio"]),
     },
     Rule {
         krate: "headwater-crds",

@@ -16,6 +16,7 @@ use headwater_log::{
     MarkStore, OsDisk,
 };
 use headwater_record::{LeaderEpoch, Offset};
+use headwater_wait::Wait;
 use prometheus_client::registry::Registry;
 use uuid::Uuid;
 
@@ -30,7 +31,7 @@ use crate::metrics::Metrics;
 use crate::storage::Storage;
 
 const SEGMENT_BYTES: u64 = 64 << 10;
-const PATIENCE: Duration = Duration::from_secs(20);
+const WAIT: Wait = Wait::seconds(20).every_ms(1);
 
 struct Bench {
     _dir: tempfile::TempDir,
@@ -130,13 +131,14 @@ impl Bench {
         self.handle.published().unwrap().size_bytes
     }
 
+    #[track_caller]
     fn until(&self, so: impl Fn(&LogView) -> bool) {
-        let started = Instant::now();
-        while !so(&self.view()) {
-            let at = self.view().local_start();
-            assert!(started.elapsed() < PATIENCE, "still at {at}");
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        WAIT.until_blocking("a view of the log", || {
+            let view = self.view();
+            so(&view)
+                .then_some(())
+                .ok_or_else(|| format!("local start {}", view.local_start()))
+        });
     }
 }
 
@@ -205,8 +207,8 @@ fn what_a_full_disk_has_no_room_for_waits_for_it_and_fails_nothing() {
     let mark = full(SimOp::Allocate, "marks");
     let start = full(SimOp::Write, "/start");
     bench.append().unwrap();
-    wait_until("no mark is written", || disk.struck(mark) > 1);
-    wait_until("records are taken", || bench.storage.is_full());
+    WAIT.until_blocking("a mark is written", || disk.struck(mark) > 1);
+    WAIT.until_blocking("storage is full", || bench.storage.is_full());
     bench.assert_refused();
     std::thread::scope(|scope| {
         let deleted = scope.spawn(|| {
@@ -214,7 +216,7 @@ fn what_a_full_disk_has_no_room_for_waits_for_it_and_fails_nothing() {
             let deleted = bench.handle.delete_records(None);
             runtime.unwrap().block_on(deleted)
         });
-        wait_until("no start is written", || disk.struck(start) > 2);
+        WAIT.until_blocking("a start is written", || disk.struck(start) > 2);
         assert!(!deleted.is_finished() && !bench.storage.has_failed());
         disk.clear_faults();
         assert_eq!(
@@ -249,10 +251,10 @@ fn a_stop_does_not_wait_for_room() {
             let deleted = bench.handle.delete_records(None);
             runtime.unwrap().block_on(deleted).unwrap_err()
         });
-        wait_until("no start is written", || disk.struck(start) > 2);
+        WAIT.until_blocking("a start is written", || disk.struck(start) > 2);
         let (done, mut stopped) = oneshot::channel();
         bench.shard.send(Message::Stop { done });
-        wait_until("it does not stop", || stopped.try_recv().is_ok());
+        WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());
     });
     assert_eq!(disk.read(Path::new("poisoned")), None, "the disk is well");
 }
@@ -293,14 +295,6 @@ fn gated() -> (Bench, Arc<Gate>) {
     (bench, gate)
 }
 
-fn wait_until(what: &str, mut so: impl FnMut() -> bool) {
-    let began = Instant::now();
-    while !so() {
-        assert!(began.elapsed() < PATIENCE, "{what}");
-        std::thread::sleep(Duration::from_millis(1));
-    }
-}
-
 #[test]
 fn a_partition_counts_as_closed_when_no_sync_is_about_its_files_any_more() {
     let (bench, gate) = gated();
@@ -310,7 +304,7 @@ fn a_partition_counts_as_closed_when_no_sync_is_about_its_files_any_more() {
     std::thread::scope(|scope| {
         // Refused or not: nobody waits for it any more.
         scope.spawn(|| drop(bench.append()));
-        wait_until("no directory is synced", || {
+        WAIT.until_blocking("a directory is synced", || {
             gate.reached.load(Ordering::SeqCst)
         });
         let (done, mut told) = oneshot::channel();
@@ -343,16 +337,16 @@ fn a_shard_stops_once_its_storage_has_failed_whatever_it_was_about_to_write() {
     std::thread::scope(|scope| {
         // The first start is on its way to the disk, and the next one waits for it.
         scope.spawn(|| delete(1));
-        wait_until("no directory is synced", || {
+        WAIT.until_blocking("a directory is synced", || {
             gate.reached.load(Ordering::SeqCst)
         });
         scope.spawn(|| delete(2));
         std::thread::sleep(Duration::from_millis(200));
         scope.spawn(|| bench.storage.fail_with("planned"));
-        wait_until("it has not failed", || bench.storage.has_failed());
+        WAIT.until_blocking("it has failed", || bench.storage.has_failed());
         drop(closed);
         let (done, mut stopped) = oneshot::channel();
         bench.shard.send(Message::Stop { done });
-        wait_until("it does not stop", || stopped.try_recv().is_ok());
+        WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());
     });
 }

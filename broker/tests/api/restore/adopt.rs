@@ -7,6 +7,7 @@ use headwater_log::PartitionKey;
 use headwater_proto::v1::position::Position;
 use headwater_record::{LeaderEpoch, Offset};
 use headwater_tier::{CacheLimits, FenceWatch, Members, Owner, SweepJob, Tier, bucket, keys};
+use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 use uuid::Uuid;
 
@@ -51,13 +52,13 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
     for number in 40..60 {
         old.fill("t", 0, number).await;
     }
-    for _ in 0..200 {
-        if old.findings().await.contains(&"TIER_FENCED".to_owned()) {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    assert!(old.findings().await.contains(&"TIER_FENCED".to_owned()));
+    Wait::seconds(10)
+        .until("TIER_FENCED", async || {
+            observe(old.findings().await, |all| {
+                all.contains(&"TIER_FENCED".to_owned())
+            })
+        })
+        .await;
     assert_eq!(
         old.status(&["t"]).await[0].tier_end_offset,
         Some(end as i64)

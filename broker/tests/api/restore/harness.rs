@@ -20,6 +20,7 @@ use headwater_proto::v1::tier_service_client::TierServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use headwater_record::{BatchBuilder, Compression, ProducerIdentity, Record};
 use headwater_tier::{Store, keys};
+use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 use tonic::Status;
 use tonic::transport::Channel;
@@ -74,9 +75,12 @@ impl Bucket {
 
     /// Waits for an object whose key contains this.
     pub(crate) async fn wait_for(&self, part: &str) {
-        while !self.objects().keys().any(|key| key.contains(part)) {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        Wait::seconds(180)
+            .every_ms(20)
+            .until(&format!("an object with {part}"), async || {
+                self.objects().keys().any(|key| key.contains(part))
+            })
+            .await;
     }
 
     /// Cuts an object short.
@@ -464,33 +468,31 @@ impl TestBroker {
 
     /// Waits until all sealed segments are in the tier, and the metadata with the topics.
     pub(crate) async fn settle(&mut self, topics: &[&str]) -> Vec<v1::PartitionTierStatus> {
-        for _ in 0..300 {
-            let status = self.status(topics).await;
-            let settled = |p: &v1::PartitionTierStatus| {
-                let trimmed = p.tier_end_offset.is_none()
-                    || p.tier_start_offset.unwrap_or(0) >= p.log_start_offset;
-                p.backlog_segments == 0 && p.uploading_segments == 0 && trimmed
-            };
-            if status.iter().all(settled) {
-                self.await_snapshot().await;
-                return status;
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        panic!("not settled: {:?}", self.status(topics).await);
+        let settled = |p: &v1::PartitionTierStatus| {
+            let trimmed = p.tier_end_offset.is_none()
+                || p.tier_start_offset.unwrap_or(0) >= p.log_start_offset;
+            p.backlog_segments == 0 && p.uploading_segments == 0 && trimmed
+        };
+        let status = Wait::seconds(30)
+            .until("the tier settles", async || {
+                observe(self.status(topics).await, |status| {
+                    status.iter().all(settled)
+                })
+            })
+            .await;
+        self.await_snapshot().await;
+        status
     }
 
     /// Waits until the bucket has the metadata as they are now. It follows within its interval.
     async fn await_snapshot(&mut self) {
         let cluster = self.cluster_id().await.parse().unwrap();
-        for _ in 0..600 {
-            let revision = self.running.image().revision().0;
-            if self.bucket.join(keys::snapshot(cluster, revision)).exists() {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        panic!("the bucket does not have the newest metadata");
+        Wait::seconds(30)
+            .until("the bucket has the newest metadata", async || {
+                let revision = self.running.image().revision().0;
+                self.bucket.join(keys::snapshot(cluster, revision)).exists()
+            })
+            .await;
     }
 
     /// Everything readable in one partition, from its start.

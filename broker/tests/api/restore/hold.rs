@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use headwater_broker::config::Settings;
 use headwater_broker::restore::{ReleaseOptions, RestoreOptions, RestoreReport, release, restore};
+use headwater_wait::Wait;
 use tempfile::TempDir;
 use uuid::Uuid;
 
@@ -41,16 +42,7 @@ fn end_of(report: &RestoreReport, topic: usize) -> usize {
     report.topics[topic].partitions[0].end_offset as usize / 10
 }
 
-/// Waits for something that takes a while.
-async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
-    for _ in 0..600 {
-        if is_so().await {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    panic!("waited for {what} in vain");
-}
+const WAIT: Wait = Wait::seconds(60).every_ms(100);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_restored_one_names()
@@ -77,11 +69,11 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
     old.delete_records("kept", 0, 300).await;
     old.retain_bytes("kept", 128 << 10).await;
     old.delete_topic("gone").await;
-    until("the finding", async || {
+    WAIT.until("the finding", async || {
         old.findings().await.contains(&"TIER_HELD".to_owned())
     })
     .await;
-    until("the tier's start", async || {
+    WAIT.until("the tier's start", async || {
         old.status(&["kept"]).await[0].tier_start_offset >= Some(300)
     })
     .await;
@@ -114,7 +106,7 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
     assert!(error.contains(&holder.to_string()), "{error}");
     release(options(holder)).await.unwrap();
     let mut old = old.restart_changed(&bucket, hasty).await;
-    until("the garbage goes", async || {
+    WAIT.until("the garbage goes", async || {
         let left = bucket.keys(&named(&kept));
         bucket.keys(&format!("{cluster}/{gone}/")).is_empty()
             && before[0].iter().any(|key| !left.contains(key))

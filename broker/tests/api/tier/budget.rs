@@ -151,7 +151,8 @@ async fn what_many_cold_readers_hold_stays_within_their_part_of_the_memory() {
     tokio::time::sleep(Duration::from_secs(3)).await;
     let part = (FETCH_BYTES / COLD_BUDGET_PART) as f64;
     let have_left_the_disk = async || (1.0..=part).contains(&harness.metric(HELD).await);
-    until("they hold some of their part", have_left_the_disk).await;
+    WAIT.until("they hold some of their part", have_left_the_disk)
+        .await;
     for _ in 0..3 {
         let held = harness.metric(HELD).await;
         assert!(0.0 < held && held <= part, "{held} of {part}");
@@ -176,7 +177,7 @@ async fn what_many_cold_readers_hold_stays_within_their_part_of_the_memory() {
         let held = harness.metric(HELD).await;
         assert!(held <= FETCH_BYTES as f64, "{held}");
     }
-    until("all is given back", async || {
+    WAIT.until("all is given back", async || {
         harness.metric(HELD).await == 0.0
     })
     .await;

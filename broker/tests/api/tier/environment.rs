@@ -62,7 +62,7 @@ async fn whoever_gives_a_role_may_be_unwell_for_a_moment() {
     let variables = [("AWS_CONTAINER_CREDENTIALS_FULL_URI", address.as_str())];
     let dir = tempfile::tempdir().unwrap();
     let (mut broker, address) = serve(dir.path(), &settings, &variables);
-    until("it owns the tier", async || {
+    WAIT.until("it owns the tier", async || {
         bucket
             .server
             .keys()
@@ -95,7 +95,8 @@ async fn keys_of_a_profile_are_read_again_once_they_are_no_good_any_more() {
     ];
     let (mut broker, address) = serve(&dir.path().join("data"), &settings, &variables);
     let has = |part| bucket.server.keys().iter().any(|key| key.contains(part));
-    until("it owns the tier", async || has("/owner/")).await;
+    WAIT.until("it owns the tier", async || has("/owner/"))
+        .await;
 
     bucket.server.rotate_keys("second-key", "second-secret");
     write("second-key", "second-secret");
@@ -110,7 +111,8 @@ async fn keys_of_a_profile_are_read_again_once_they_are_no_good_any_more() {
         validate_only: false,
     };
     topics.create_topic(request).await.unwrap();
-    until("the bucket knows the topic", async || has("/topic-")).await;
+    WAIT.until("the bucket knows the topic", async || has("/topic-"))
+        .await;
     broker.kill().unwrap();
     broker.wait().unwrap();
 }
@@ -123,7 +125,7 @@ async fn a_proxy_between_the_broker_and_its_store_is_named_when_it_does_not_answ
     let dir = tempfile::tempdir().unwrap();
     let (mut broker, address) = serve(dir.path(), &bucket.settings(), &variables);
     let named = format!("through the proxy {proxy}");
-    until("the proxy is named", async || {
+    WAIT.until("the proxy is named", async || {
         tier_of(&address).await.last_error.contains(&named)
     })
     .await;

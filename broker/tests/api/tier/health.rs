@@ -10,7 +10,7 @@ impl Harness {
     async fn assert_numbers(&self, expected: &[(&str, i64)]) {
         for (name, value) in expected {
             let metric = format!("headwater_tier_{name}");
-            until(&format!("{metric} is {value}"), async || {
+            WAIT.until(&format!("{metric} is {value}"), async || {
                 self.metric(&metric).await == *value as f64
             })
             .await;
@@ -47,7 +47,7 @@ async fn an_outage_is_a_finding_after_its_time_and_until_its_end() {
         finding.is_none() || broken.elapsed() >= TOLERATED,
         "too early"
     );
-    until("the finding", async || {
+    WAIT.until("the finding", async || {
         harness.finding("TIER_UNAVAILABLE").await.is_some()
     })
     .await;
@@ -56,7 +56,7 @@ async fn an_outage_is_a_finding_after_its_time_and_until_its_end() {
     assert!(!finding.message.contains("good-secret"), "{finding:?}");
     bucket.server.clear_faults();
     harness.settle("t").await;
-    until("its end", async || {
+    WAIT.until("its end", async || {
         harness.finding("TIER_UNAVAILABLE").await.is_none()
     })
     .await;
@@ -90,7 +90,7 @@ async fn full_segments_that_are_denied_are_a_finding_although_small_ones_go_up()
         harness.produce("full", 0, &[&large]).await;
     }
     let mut filled = 0;
-    until("the finding", async || {
+    WAIT.until("the finding", async || {
         harness.fill("small", 0, filled..filled + 100).await;
         filled += 100;
         harness.settle("small").await;
@@ -123,7 +123,7 @@ async fn what_waits_too_long_for_its_upload_is_a_finding_and_in_the_numbers_unti
 
     bucket.server.inject(Fault::every(Strike::Denied));
     harness.fill("t", 0, 200..400).await;
-    until("the finding", async || {
+    WAIT.until("the finding", async || {
         harness.finding("TIER_BACKLOG").await.is_some()
     })
     .await;
@@ -134,7 +134,7 @@ async fn what_waits_too_long_for_its_upload_is_a_finding_and_in_the_numbers_unti
     let (segments, bytes) = (part.backlog_segments, part.backlog_bytes);
     assert!(segments >= 2, "{part:?}");
     let words = format!("{segments} sealed segments");
-    until("the finding of all that waits", async || {
+    WAIT.until("the finding of all that waits", async || {
         let finding = harness.finding("TIER_BACKLOG").await;
         finding.is_some_and(|finding| finding.message.starts_with(&words))
     })
@@ -146,7 +146,7 @@ async fn what_waits_too_long_for_its_upload_is_a_finding_and_in_the_numbers_unti
     ];
     harness.assert_numbers(&waiting).await;
     let old = TOLERATED.as_secs_f64() + 2.0;
-    until("they grow old", async || {
+    WAIT.until("they grow old", async || {
         harness.metric("headwater_tier_backlog_age_seconds").await >= old
     })
     .await;
@@ -174,7 +174,7 @@ async fn a_reader_that_met_an_outage_leaves_no_bad_name_behind() {
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();
     assert_eq!(cold.error.unwrap().reason, "TIER_UNAVAILABLE");
     bucket.server.clear_faults();
-    until("it is well again, with nobody reading", async || {
+    WAIT.until("it is well again, with nobody reading", async || {
         let request = v1::GetTierStatusRequest::default();
         let status = harness.tier.get_tier_status(request).await.unwrap();
         status.into_inner().tier.unwrap().reachable

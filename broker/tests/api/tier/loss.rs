@@ -218,7 +218,7 @@ async fn a_segment_that_is_damaged_before_its_upload_holds_up_its_partition_unti
     alter(&logs[1]);
     bucket.server.clear_faults();
     let mut harness = Harness::start_on(dir, &borrowed(&settings)).await;
-    until("the finding", async || {
+    WAIT.until("the finding", async || {
         harness.finding("TIER_UPLOAD_BLOCKED").await.is_some()
     })
     .await;
@@ -227,7 +227,7 @@ async fn a_segment_that_is_damaged_before_its_upload_holds_up_its_partition_unti
     assert_eq!(finding.subject, "default/t/0");
     assert!(finding.message.contains("damaged"), "{finding:?}");
     // The others' segments go their way, and the store is not to blame.
-    until("the other partition", async || {
+    WAIT.until("the other partition", async || {
         let part = &harness.tier_of("t").await[1];
         part.backlog_segments == 0 && part.tier_end_offset > Some(0)
     })

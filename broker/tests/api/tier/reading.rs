@@ -283,7 +283,7 @@ async fn what_comes_next_is_in_memory_before_the_reader_asks_for_it() {
     let next = first.into_inner().partitions[0].next_offset;
     assert!(next > 0);
     let mut reads = 0;
-    until("the end of reading ahead", async || {
+    WAIT.until("the end of reading ahead", async || {
         tokio::time::sleep(Duration::from_millis(300)).await;
         let now = bucket.server.requests("GetObject");
         std::mem::replace(&mut reads, now) == now

@@ -160,7 +160,8 @@ async fn without_its_tier_a_broker_says_what_is_missing_and_drops_nothing_more()
     assert!(left() > 0);
     let mut harness = bucket.restart(harness).await;
     assert_eq!(harness.values("t", 0).await, values(0..900));
-    until("objects of what was deleted go", async || left() == 0).await;
+    WAIT.until("objects of what was deleted go", async || left() == 0)
+        .await;
     assert_eq!(harness.finding("TIER_NOT_CONFIGURED").await, None);
     harness.broker.stop().await.unwrap();
 }

@@ -32,7 +32,7 @@ async fn retention_counts_both_places_and_objects_go_after_the_grace() {
         ..v1::TopicConfig::default()
     };
     harness.configure("t", retention).await;
-    until("the log start", async || {
+    WAIT.until("the log start", async || {
         harness.tier_of("t").await[0].log_start_offset > 400
     })
     .await;
@@ -41,17 +41,18 @@ async fn retention_counts_both_places_and_objects_go_after_the_grace() {
     let kept = part.tiered_bytes + part.local_bytes;
     assert!(kept >= 6 * SEGMENT_BYTES, "{part:?}");
     assert_eq!(harness.values("t", 0).await, values(start as usize..900));
-    until("the objects go", async || bucket.segments().len() <= 7).await;
+    WAIT.until("the objects go", async || bucket.segments().len() <= 7)
+        .await;
     assert!(before > 10);
     let gone = before - bucket.segments().len();
-    until("they are counted", async || {
+    WAIT.until("they are counted", async || {
         harness.metric("headwater_tier_objects_deleted_total").await >= gone as f64
     })
     .await;
     // What is left is what is named, and manifests do not pile up.
     assert_eq!(harness.verify(true).await.0, []);
     assert_eq!(harness.values("t", 0).await, values(start as usize..900));
-    until("old manifests go", async || {
+    WAIT.until("old manifests go", async || {
         let keys = bucket.server.keys().into_iter();
         keys.filter(|key| key.contains("/manifest/")).count() <= 2
     })
@@ -62,7 +63,7 @@ async fn retention_counts_both_places_and_objects_go_after_the_grace() {
         ..v1::TopicConfig::default()
     };
     harness.configure("t", age).await;
-    until("all goes by age", async || {
+    WAIT.until("all goes by age", async || {
         harness.tier_of("t").await[0].log_start_offset >= 840
     })
     .await;
@@ -107,10 +108,11 @@ async fn a_deleted_topic_leaves_no_object_and_its_tombstone_goes_after_the_objec
         keys.filter(|key| !key.contains(&topic.topic_id)).count()
     };
     let deleted = Instant::now();
-    until("the objects go", async || of_others(&bucket) == 0).await;
+    WAIT.until("the objects go", async || of_others(&bucket) == 0)
+        .await;
     // Something that was on its way when the topic was deleted comes late, and goes as well.
     assert!(deleted.elapsed() < Duration::from_secs(20));
-    until("the tombstone goes", async || {
+    WAIT.until("the tombstone goes", async || {
         harness.broker.image().tombstones().count() == 0
     })
     .await;

@@ -26,7 +26,8 @@ impl Bucket {
         copy_all(dir.path(), copy.path());
         let mut harness = self.start_on(dir).await;
         for started in 2..=number {
-            until("it owns the tier", async || self.owners() == started).await;
+            WAIT.until("it owns the tier", async || self.owners() == started)
+                .await;
             if started < number {
                 harness = self.restart(harness).await;
             }
@@ -50,7 +51,7 @@ fn copy_all(from: &Path, to: &Path) {
 
 /// What is produced stays on the disk, and is read from there.
 async fn assert_keeps_to_itself(bucket: &Bucket, harness: &mut Harness) {
-    until("it finds the other one", async || {
+    WAIT.until("it finds the other one", async || {
         harness.finding("TIER_SUPERSEDED").await.is_some()
     })
     .await;
@@ -84,9 +85,10 @@ async fn a_broker_beside_a_later_one_on_a_copy_of_its_directory_gives_the_tier_u
     let bucket = Bucket::start().await;
     let (mut original, copy) = bucket.with_a_copy(2).await;
     let mut copy = bucket.start_on(copy).await;
-    until("it owns the tier", async || bucket.owners() == 3).await;
+    WAIT.until("it owns the tier", async || bucket.owners() == 3)
+        .await;
     // Within a minute, and before it has a head committed or deletes anything.
-    until("it looks", async || {
+    WAIT.until("it looks", async || {
         original.fill("t", 0, 200..300).await;
         tokio::time::sleep(Duration::from_secs(1)).await;
         original.finding("TIER_SUPERSEDED").await.is_some()

@@ -62,7 +62,7 @@ async fn a_topic_without_tiering_never_gets_an_object() {
     harness.settle("on").await;
     let part = harness.tier_of("off").await[0].clone();
     assert_eq!((part.tiering, part.tier_end_offset), (false, None));
-    until("retention without a tier", async || {
+    WAIT.until("retention without a tier", async || {
         harness.tier_of("off").await[0].local_bytes <= 4 * SEGMENT_BYTES
     })
     .await;

@@ -33,7 +33,7 @@ async fn serves_what_it_has(strike: Strike) {
     }
     hot_path_goes_on(&mut harness, "t", 300).await;
     bucket.server.clear_faults();
-    until("it is found to be well again", async || {
+    WAIT.until("it is found to be well again", async || {
         harness.finding("TIER_UNUSABLE").await.is_none()
     })
     .await;
@@ -73,7 +73,7 @@ async fn a_bucket_that_goes_under_a_running_broker_is_a_finding_until_it_is_back
     let gone = Strike::Says("NoSuchBucket");
     bucket.server.inject(Fault::every(gone));
     harness.fill("t", 0, 200..400).await;
-    until("the finding", async || {
+    WAIT.until("the finding", async || {
         harness.finding("TIER_UNUSABLE").await.is_some()
     })
     .await;
@@ -81,7 +81,7 @@ async fn a_bucket_that_goes_under_a_running_broker_is_a_finding_until_it_is_back
     assert!(finding.message.contains("NoSuchBucket"), "{finding:?}");
     bucket.server.clear_faults();
     harness.settle("t").await;
-    until("its end", async || {
+    WAIT.until("its end", async || {
         harness.finding("TIER_UNUSABLE").await.is_none()
     })
     .await;
@@ -142,7 +142,7 @@ async fn one_that_shows_only_later_that_it_ignores_them_gets_nothing() {
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..200).await;
     bucket.server.clear_faults();
-    until("a finding", async || {
+    WAIT.until("a finding", async || {
         harness.finding("TIER_UNUSABLE").await.is_some()
     })
     .await;

@@ -17,6 +17,7 @@ use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
 use headwater_proto::v1::producer_service_server::ProducerServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
+use headwater_wait::Wait;
 pub(crate) use partition::FakePartition;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
@@ -231,9 +232,11 @@ impl Fake {
         self.state().stopped.insert(self.id);
         self.server.abort();
         let _ = (&mut self.server).await;
-        while TcpStream::connect(self.address).await.is_ok() {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
+        let is_closed = async || TcpStream::connect(self.address).await.is_err();
+        Wait::seconds(60)
+            .every_ms(1)
+            .until("the port closes", is_closed)
+            .await;
     }
 
     /// Answers nothing more and keeps its connections open, like a stopped process or a lost node.
@@ -245,12 +248,11 @@ impl Fake {
 
     /// Starts again at the same address with the same records.
     pub(crate) async fn start_again(&mut self) {
-        let listener = loop {
-            match TcpListener::bind(self.address).await {
-                Ok(listener) => break listener,
-                Err(_in_use) => tokio::time::sleep(Duration::from_millis(10)).await,
-            }
-        };
+        let bind = async || TcpListener::bind(self.address).await;
+        let listener = Wait::seconds(60)
+            .every_ms(10)
+            .until("the port is free", bind)
+            .await;
         self.state().stopped.remove(&self.id);
         let freeze = Arc::clone(&self.freeze);
         self.server = serve(Arc::clone(&self.shared), self.id, listener, freeze);
@@ -273,13 +275,10 @@ impl Fake {
 
     /// Waits until `check` holds.
     pub(crate) async fn until(&self, what: &str, check: impl Fn(&State) -> bool) {
-        for _ in 0..1000 {
-            if check(&self.state()) {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-        panic!("it never came about that {what}");
+        Wait::seconds(10)
+            .every_ms(5)
+            .until(what, async || check(&self.state()))
+            .await;
     }
 }
 

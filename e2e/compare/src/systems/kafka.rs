@@ -1,13 +1,13 @@
 //! Apache Kafka, driven by its own ProducerPerformance and ConsumerPerformance, and by `Load` where those cannot.
 
-use std::ffi::OsString;
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Error, Result, ensure};
+use anyhow::{Context, Error, Result};
 use headwater_e2e::{Process, free_port};
+use headwater_wait::Wait;
 use tempfile::TempDir;
 
 use super::{Bulk, Class, Paced, Records, System, Told, told};
@@ -172,23 +172,23 @@ impl Kafka {
 
     /// Topics are deleted in the background, which must not be counted to who comes next.
     fn wait_until_deleted(&self, topic: &str) -> Result<()> {
-        let deadline = Instant::now() + DELETION_PATIENCE;
         let of_topic = format!("{topic}-");
-        loop {
-            let mut names = Vec::new();
+        let is_left = || -> Result<bool> {
             for node in &self.nodes {
                 for entry in fs::read_dir(node.data())? {
-                    names.push(entry?.file_name());
+                    if entry?.file_name().to_string_lossy().starts_with(&of_topic) {
+                        return Ok(true);
+                    }
                 }
             }
-            let of_topic = |name: &OsString| name.to_string_lossy().starts_with(&of_topic);
-            let left = names.iter().any(of_topic);
-            if !left {
-                return Ok(());
-            }
-            ensure!(Instant::now() < deadline, "{topic} is not deleted");
-            std::thread::sleep(Duration::from_millis(100));
-        }
+            Ok(false)
+        };
+        let wait = Wait::up_to(DELETION_PATIENCE).every_ms(100);
+        // An I/O error ends the wait too.
+        wait.try_until_blocking(&format!("{topic} is deleted"), || match is_left() {
+            Ok(true) => None,
+            done => Some(done.map(drop)),
+        })?
     }
 
     /// Says of a load that hangs how much of it the server has. Whatever was acknowledged is a part of that.

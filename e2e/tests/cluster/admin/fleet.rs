@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_client::types::{BrokerState, Metadata, PartitionMetadata, TopicMetadata};
 use headwater_client::{Client, ClientConfig};
 use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
+use headwater_wait::Wait;
 use tempfile::TempDir;
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(crate) const WAIT: Wait = Wait::up_to(TIMEOUT);
 
 pub(crate) struct Fleet {
     /// By broker id.
@@ -87,17 +88,18 @@ impl Fleet {
         let mut last = Metadata::default();
         for (id, broker) in &self.brokers {
             let admin = broker.client().await.admin();
-            last = eventually(async || {
-                let failed = |error| format!("broker {id}: {error}");
-                let metadata = admin.metadata(&[]).await.map_err(failed)?;
-                // Includes the cluster's own topics.
-                let moving = admin.cluster().await.map_err(failed)?.partitions_moving;
-                match moving == 0 && self.is_settled(&metadata) && is_done(&metadata) {
-                    true => Ok(metadata),
-                    false => Err(format!("broker {id} has {moving} moves in {metadata:?}")),
-                }
-            })
-            .await;
+            last = WAIT
+                .until("the cluster settles", async || {
+                    let failed = |error| format!("broker {id}: {error}");
+                    let metadata = admin.metadata(&[]).await.map_err(failed)?;
+                    // Includes the cluster's own topics.
+                    let moving = admin.cluster().await.map_err(failed)?.partitions_moving;
+                    match moving == 0 && self.is_settled(&metadata) && is_done(&metadata) {
+                        true => Ok(metadata),
+                        false => Err(format!("broker {id} has {moving} moves in {metadata:?}")),
+                    }
+                })
+                .await;
         }
         last
     }
@@ -126,9 +128,11 @@ impl Fleet {
             {
                 for (id, broker) in self.brokers.iter().filter(|(id, _)| !replicas.contains(id)) {
                     let path = format!("topics/{}/{partition}", topic.topic_id);
-                    eventually(async || match broker.data_dir().join(&path).exists() {
-                        true => Err(format!("broker {id} keeps {}/{partition}", topic.name)),
-                        false => Ok(()),
+                    WAIT.until("a moved replica is deleted", async || {
+                        match broker.data_dir().join(&path).exists() {
+                            true => Err(format!("broker {id} keeps {}/{partition}", topic.name)),
+                            false => Ok(()),
+                        }
                     })
                     .await;
                 }
@@ -140,16 +144,4 @@ impl Fleet {
 pub(crate) fn topic<'a>(metadata: &'a Metadata, name: &str) -> &'a TopicMetadata {
     let mut topics = metadata.topics.iter();
     topics.find(|topic| topic.name == name).expect(name)
-}
-
-/// Polls until `poll` succeeds, and panics with its last error after [`TIMEOUT`].
-pub(crate) async fn eventually<T>(poll: impl AsyncFn() -> Result<T, String>) -> T {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        match poll().await {
-            Ok(value) => return value,
-            Err(state) => assert!(Instant::now() < deadline, "after {TIMEOUT:?}: {state}"),
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
 }

@@ -5,7 +5,7 @@ use std::time::Instant;
 use headwater_client::types::{BrokerDuty, BrokerState, Metadata, Topic};
 use headwater_client::{Admin, Client};
 
-use super::fleet::{Fleet, eventually, topic};
+use super::fleet::{Fleet, WAIT, topic};
 use super::records::Records;
 
 #[derive(Debug)]
@@ -132,7 +132,7 @@ impl Operation {
 }
 
 async fn fenced(admin: &Admin, id: i32) {
-    eventually(async || {
+    WAIT.until("the broker is fenced", async || {
         let brokers = admin.brokers().await.map_err(|error| error.to_string())?;
         let broker = brokers.iter().find(|broker| broker.broker_id == id);
         match broker.is_some_and(|broker| broker.state() == BrokerState::Fenced) {
