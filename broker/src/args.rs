@@ -1,10 +1,10 @@
 //! The command line of `headwater-broker`.
 
 use std::ffi::OsString;
-use std::fs;
 use std::path::PathBuf;
 
 use clap::Parser;
+use headwater_settings::{expand_home, yaml};
 
 use crate::config::{ConfigError, Layers};
 
@@ -88,11 +88,13 @@ impl Args {
         let named = named.map(|(_, path)| path).filter(|path| !path.is_empty());
         if let Some(path) = self.config.clone().or_else(|| named.map(PathBuf::from)) {
             let name = path.display().to_string();
-            let yaml = fs::read_to_string(&path).map_err(|error| ConfigError::Unreadable {
+            let unreadable = |reason| ConfigError::Unreadable {
                 path: name.clone(),
-                reason: error.to_string(),
-            })?;
-            layers.file = Some((name, yaml));
+                reason,
+            };
+            let path = expand_home(&path).map_err(unreadable)?;
+            let text = yaml::read(&path).map_err(|error| unreadable(error.to_string()))?;
+            layers.file = Some((name, text));
         }
         Ok(layers)
     }
@@ -129,6 +131,8 @@ fn key_and_value(text: &str) -> Result<(String, String), String> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn args(words: &[&str]) -> Args {

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use headwater_core::metadata::{EffectiveConfig, TopicConfig};
-use headwater_settings::{TOPIC_SETTINGS, show_size};
+use headwater_settings::yaml::Artifact;
+use headwater_settings::{TOPIC_SETTINGS, expand_home, show_size};
 
 use super::error::ConfigError;
 use super::raw::{Layers, RawConfig};
@@ -106,9 +107,7 @@ impl Settings {
                     _ => Err("must be all, one or auto".to_owned()),
                 })?,
             },
-            internal_secret_file: reader.text("internal.secret_file", |path| {
-                Ok((path != "none").then(|| PathBuf::from(path)))
-            })?,
+            internal_secret_file: reader.text("internal.secret_file", optional_path)?,
             storage: storage(&reader, machine)?,
             disk_guard,
             topics,
@@ -226,9 +225,7 @@ fn tier(reader: &Reader<'_>) -> Result<Option<Tier>, ConfigError> {
     })?;
     Ok(Some(Tier {
         url,
-        credentials_dir: reader
-            .text("tier.credentials_dir", unless_none)?
-            .map(PathBuf::from),
+        credentials_dir: reader.text("tier.credentials_dir", optional_path)?,
         upload_concurrency: reader.number("tier.upload_concurrency")?,
         cache_bytes: reader.number("tier.cache_bytes")?,
         commit_interval: reader.time("tier.commit_interval")?,
@@ -266,7 +263,11 @@ fn data_dir(text: &str) -> Result<PathBuf, String> {
     if text.is_empty() {
         return Err("is empty: name a directory".to_owned());
     }
-    Ok(PathBuf::from(text))
+    expand_home(text)
+}
+
+fn optional_path(text: &str) -> Result<Option<PathBuf>, String> {
+    (text != "none").then(|| expand_home(text)).transpose()
 }
 
 /// Reads keys by name in the form that the table gives them.
@@ -285,7 +286,10 @@ impl Reader<'_> {
             key: key.name,
             text: text.to_owned(),
             origin: origin.clone(),
-            problem,
+            problem: match Artifact::find(text).next() {
+                Some(artifact) => format!("has {artifact}"),
+                None => problem,
+            },
         })
     }
 

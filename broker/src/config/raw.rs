@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+use headwater_settings::yaml;
+
 use super::error::ConfigError;
 use super::file;
 use super::keys::{KEYS, Key};
@@ -61,12 +63,24 @@ impl RawConfig {
     }
 
     fn lay_file(&mut self, layers: &Layers) -> Result<(), ConfigError> {
-        let Some((path, yaml)) = &layers.file else {
+        let Some((path, text)) = &layers.file else {
             return Ok(());
         };
-        for entry in file::entries(path, yaml)? {
-            let origin = Origin::File {
+        let parsed = yaml::parse(text, |text| self.clone().with_file(path, text));
+        *self = parsed.map_err(|error| match error {
+            yaml::Error::Parser(error) => error,
+            artifact => ConfigError::Malformed {
                 path: path.clone(),
+                reason: artifact.to_string(),
+            },
+        })?;
+        Ok(())
+    }
+
+    fn with_file(mut self, path: &str, text: &str) -> Result<RawConfig, ConfigError> {
+        for entry in file::entries(path, text)? {
+            let origin = Origin::File {
+                path: path.to_owned(),
                 line: entry.line,
             };
             let index =
@@ -82,7 +96,7 @@ impl RawConfig {
             }
             self.values[index] = (entry.text, origin);
         }
-        Ok(())
+        Ok(self)
     }
 
     fn lay_variables(&mut self, layers: &Layers) -> Result<(), ConfigError> {

@@ -1,9 +1,12 @@
 //! The command line.
 
+use std::any::TypeId;
 use std::ffi::OsStr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use clap::builder::{PathBufValueParser, TypedValueParser as _};
 use clap::{Arg, CommandFactory, FromArgMatches, Parser, Subcommand};
+use headwater_settings::expand_home;
 
 use crate::commands;
 use crate::global::Global;
@@ -119,7 +122,7 @@ fn is_plugin(name: &OsStr) -> bool {
 
 /// The whole command line.
 pub(crate) fn command() -> clap::Command {
-    let ours = Cli::command();
+    let ours = expand_paths(Cli::command());
     let flags: Vec<Arg> = ours
         .get_arguments()
         .filter_map(|arg| for_kubernetes(arg.clone()))
@@ -133,7 +136,19 @@ pub(crate) fn command() -> clap::Command {
 }
 
 fn plugin() -> clap::Command {
-    Plugin::command().mut_args(|arg| for_kubernetes(arg.clone()).unwrap_or(arg))
+    expand_paths(Plugin::command()).mut_args(|arg| for_kubernetes(arg.clone()).unwrap_or(arg))
+}
+
+/// Expands `~` in every path argument. Shells do not in `--flag=~/x` or inside quotes.
+fn expand_paths(command: clap::Command) -> clap::Command {
+    let expand = |arg: Arg| {
+        if arg.get_value_parser().type_id() == TypeId::of::<PathBuf>() {
+            arg.value_parser(PathBufValueParser::new().try_map(expand_home))
+        } else {
+            arg
+        }
+    };
+    command.mut_args(expand).mut_subcommands(expand_paths)
 }
 
 /// A global flag as the commands for Kubernetes have it; `None` if it is the same for them.

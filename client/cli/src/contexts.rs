@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use headwater_client::ENDPOINT_DEFAULT;
+use headwater_settings::{expand_home, yaml};
 use serde::{Deserialize, Serialize};
 
 use crate::failure::{Exit, Failure, Outcome};
@@ -35,16 +36,17 @@ impl Contexts {
         let path = var(CONTEXTS_ENV)
             .or_else(|| var("XDG_CONFIG_HOME").map(|dir| dir.join("headwater/config.yaml")))
             .or_else(|| var("HOME").map(|dir| dir.join(".config/headwater/config.yaml")));
-        path.ok_or_else(|| {
+        let path = path.ok_or_else(|| {
             Failure::new("cannot locate the contexts file")
                 .why("none of HEADWATER_CONTEXTS, XDG_CONFIG_HOME and HOME is set")
                 .fix("export HEADWATER_CONTEXTS=/path/to/config.yaml")
-        })
+        })?;
+        expand_home(&path).map_err(|why| unusable("locate", &path, why))
     }
 
     /// Reads the file; one that does not exist is empty.
     pub(crate) fn load(path: &Path) -> Outcome<Contexts> {
-        let text = match std::fs::read_to_string(path) {
+        let text = match yaml::read(path) {
             Ok(text) => text,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 return Ok(Contexts::default());
@@ -54,7 +56,7 @@ impl Contexts {
         if text.trim().is_empty() {
             return Ok(Contexts::default());
         }
-        serde_yaml::from_str(&text).map_err(|error| {
+        yaml::parse(&text, |text| serde_yaml::from_str(text)).map_err(|error| {
             unusable("understand", path, error).fix("correct the file, or remove it")
         })
     }

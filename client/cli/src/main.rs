@@ -27,6 +27,7 @@ mod session;
 mod stop;
 mod talk;
 mod units;
+mod zone;
 
 use std::process::ExitCode;
 

@@ -1,12 +1,13 @@
 //! Points in time as people write them.
 
-use jiff::tz::TimeZone;
+use jiff::fmt::temporal::{Pieces, PiecesOffset, TimeZoneAnnotationKind};
+use jiff::tz::{AmbiguousOffset, TimeZone};
 use jiff::{Timestamp, civil};
 
 use crate::units::parse_duration;
 
 /// Milliseconds since the epoch from `2013-01-01T12:00-05:00`, `2013-01-01T12:00` and
-/// `2013-01-01` (in `zone`), `12:00` (today), `now`, `-1h` and `+1h` (before and after `now`), and
+/// `2013-01-01` (in `zone`, or in a zone that follows in brackets), `12:00` (today), `now`, `-1h` and `+1h` (before and after `now`), and
 /// from seconds or milliseconds since the epoch, which are told apart by their digits.
 pub(crate) fn parse_moment(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, String> {
     let text = text.trim();
@@ -24,17 +25,20 @@ pub(crate) fn parse_moment(text: &str, now: Timestamp, zone: &TimeZone) -> Resul
     if text.bytes().all(|byte| byte.is_ascii_digit()) {
         return from_digits(text, zone);
     }
-    // Instants that carry their offset come first: the civil parsers would ignore it.
-    if let Some(instant) = parse_instant(text) {
+    let today_in = |zone: &TimeZone| now.to_zoned(zone.clone()).date();
+    // Times with an offset or a zone come first: the civil parsers would ignore both.
+    if let Some(instant) = parse_instant(text)? {
+        return Ok(instant.as_millisecond());
+    }
+    if let Some(instant) = parse_time_of_day(text, today_in)? {
         return Ok(instant.as_millisecond());
     }
     let civil = text
         .parse::<civil::DateTime>()
         .or_else(|_| text.parse::<civil::Date>().map(civil::DateTime::from))
         .or_else(|_| {
-            let today = now.to_zoned(zone.clone()).date();
             text.parse::<civil::Time>()
-                .map(|time| today.to_datetime(time))
+                .map(|time| today_in(zone).to_datetime(time))
         });
     let zoned = civil.and_then(|civil| civil.to_zoned(zone.clone()));
     zoned
@@ -42,8 +46,8 @@ pub(crate) fn parse_moment(text: &str, now: Timestamp, zone: &TimeZone) -> Resul
         .map_err(|_| {
             format!(
                 "{text:?} is not a time; write 2013-01-01T12:00-05:00, 2013-01-01T12:00 (local \
-                 time), 2013-01-01, 12:00 (today), -1h (ago), now, or seconds or milliseconds \
-                 since 1970"
+                 time), 2013-01-01T12:00[America/New_York], 2013-01-01, 12:00 (today), -1h (ago), \
+                 now, or seconds or milliseconds since 1970"
             )
         })
 }
@@ -76,20 +80,84 @@ fn from_digits(digits: &str, zone: &TimeZone) -> Result<i64, String> {
     })
 }
 
-/// RFC 3339; also without seconds.
-pub(crate) fn parse_instant(text: &str) -> Option<Timestamp> {
-    if let Ok(instant) = text.parse::<Timestamp>() {
-        return Some(instant);
-    }
-    let (local, offset) = split_offset(text)?;
-    format!("{local}:00{offset}").parse().ok()
+/// Parses RFC 3339 or RFC 9557, with optional seconds. `None` unless `text` is a date or time with an offset or a zone.
+pub(crate) fn parse_instant(text: &str) -> Result<Option<Timestamp>, String> {
+    let Ok(pieces) = Pieces::parse(text) else {
+        return Ok(None);
+    };
+    let instant = zone_of(&pieces).and_then(|zone| {
+        let resolved = zone.map(|zone| resolve(&pieces, &zone));
+        resolved.transpose()
+    });
+    instant.map_err(|problem| format!("{text:?} {problem}"))
 }
 
-/// `2013-01-01T12:00` and `-05:00`; `None` if there is no offset behind the time of day.
-fn split_offset(text: &str) -> Option<(&str, &str)> {
-    let time_at = text.find(['T', 't', ' '])?;
-    let offset_at = text.get(time_at..)?.find(['Z', 'z', '+', '-'])? + time_at;
-    Some(text.split_at(offset_at))
+/// Parses `12:00[Europe/Paris]` or `12:00+01:00` as a time of the current day in that zone.
+fn parse_time_of_day(
+    text: &str,
+    today_in: impl Fn(&TimeZone) -> civil::Date,
+) -> Result<Option<Timestamp>, String> {
+    // Without these marks, the month `2013-01` would be 20:13 at offset -01.
+    if !text.contains([':', '[', 'T', 't']) {
+        return Ok(None);
+    }
+    let time = text.strip_prefix(['T', 't']).unwrap_or(text);
+    let dated = format!("1970-01-01T{time}");
+    let Ok(pieces) = Pieces::parse(&dated) else {
+        return Ok(None);
+    };
+    let instant = zone_of(&pieces).and_then(|zone| {
+        let resolved = zone.map(|zone| resolve(&pieces.with_date(today_in(&zone)), &zone));
+        resolved.transpose()
+    });
+    instant.map_err(|problem| format!("{text:?} {problem}"))
+}
+
+/// The zone in brackets, or else the offset as a fixed zone.
+fn zone_of(pieces: &Pieces<'_>) -> Result<Option<TimeZone>, String> {
+    match pieces.time_zone_annotation().map(|zone| zone.kind()) {
+        Some(TimeZoneAnnotationKind::Named(name)) => {
+            let unknown =
+                "has an unknown time zone; write an IANA name, such as [America/New_York]";
+            Ok(Some(crate::zone::named(name.as_str()).ok_or(unknown)?))
+        }
+        Some(TimeZoneAnnotationKind::Offset(offset)) => Ok(Some(TimeZone::fixed(*offset))),
+        _ => Ok(pieces.to_numeric_offset().map(TimeZone::fixed)),
+    }
+}
+
+fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
+    let out_of_range = |error| format!("is out of range: {error}");
+    let Some(time) = pieces.time() else {
+        // The start of the day, also where the clocks skip midnight.
+        return zone
+            .to_timestamp(pieces.date().into())
+            .map_err(out_of_range);
+    };
+    let civil = pieces.date().to_datetime(time);
+    let written = pieces.to_numeric_offset();
+    let offset = match zone.to_ambiguous_timestamp(civil).offset() {
+        // `Z` states the instant, and nothing about the zone's offset.
+        _ if matches!(pieces.offset(), Some(PiecesOffset::Zulu)) => jiff::tz::Offset::UTC,
+        AmbiguousOffset::Unambiguous { offset } if written.is_none_or(|it| it == offset) => offset,
+        AmbiguousOffset::Unambiguous { offset } => {
+            return Err(format!(
+                "has the wrong offset: at that time the zone has {offset}; remove the offset or the zone"
+            ));
+        }
+        AmbiguousOffset::Gap { before, after } => {
+            return Err(format!(
+                "does not exist, because the clocks skip it; replace the zone with the offset {before} or {after}"
+            ));
+        }
+        AmbiguousOffset::Fold { before, after } => {
+            let chosen = written.filter(|it| [before, after].contains(it));
+            chosen.ok_or_else(|| {
+                format!("occurs twice, because the clocks go back; write the offset {before} or {after} before the zone")
+            })?
+        }
+    };
+    offset.to_timestamp(civil).map_err(out_of_range)
 }
 
 /// `2013-01-01T17:00:00.000Z`.
@@ -145,6 +213,54 @@ mod tests {
         ];
         for text in ways {
             assert_eq!(parse(text), Ok(NOON_IN_NEW_YORK_MS), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_zone_or_an_offset_overrides_the_local_zone() {
+        for text in [
+            "2013-01-01T18:00[Europe/Paris]",
+            "2013-01-01 18:00:00[europe/paris]",
+            "2013-01-01T18:00+01:00[Europe/Paris]",
+            "2013-01-01T17:00Z[Europe/Paris]",
+            "2013-01-01T17:00[UTC]",
+            "2013-01-01T18:00[+01:00]",
+            "2013-01-02[Asia/Bangkok]",
+            "18:00[Europe/Paris]",
+            "T1800[Europe/Paris]",
+            "18:00+01:00",
+            // Already 2 January there.
+            "02:00[Asia/Tokyo]",
+        ] {
+            assert_eq!(parse(text), Ok(NOON_IN_NEW_YORK_MS), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_zoned_time_that_is_not_one_instant_is_rejected() {
+        for (text, reason) in [
+            ("2013-01-01T12:00[Mars/Olympus]", "unknown time zone"),
+            ("2013-01-01T12:00Z[Mars/Olympus]", "unknown time zone"),
+            ("12:00[Mars/Olympus]", "unknown time zone"),
+            ("2013-01-01T12:00-05:00[Europe/Paris]", "zone has +01"),
+            ("2013-03-10T02:30[America/New_York]", "does not exist"),
+            ("2013-03-10T02:30-05:00[America/New_York]", "does not exist"),
+            ("2013-11-03T01:30[America/New_York]", "-04 or -05"),
+            ("2013-11-03T01:30-06:00[America/New_York]", "-04 or -05"),
+            ("2013-01-01T12:00[Europe/Paris", "is not a time"),
+        ] {
+            let error = parse(text).unwrap_err();
+            assert!(error.contains(reason), "{text}: {error}");
+        }
+    }
+
+    #[test]
+    fn an_offset_selects_one_of_two_repeated_times() {
+        for (offset, utc) in [("-04:00", "05:30"), ("-05", "06:30")] {
+            assert_eq!(
+                parse(&format!("2013-11-03T01:30{offset}[America/New_York]")),
+                parse(&format!("2013-11-03T{utc}Z"))
+            );
         }
     }
 

@@ -4,7 +4,6 @@ use std::str::FromStr;
 
 use headwater_client::Position;
 use jiff::Timestamp;
-use jiff::tz::TimeZone;
 
 use crate::moment::parse_moment;
 use crate::units::parse_count;
@@ -97,7 +96,7 @@ impl FromStr for Until {
 }
 
 fn moment(text: &str) -> Result<i64, String> {
-    parse_moment(text, Timestamp::now(), &TimeZone::system())
+    parse_moment(text, Timestamp::now(), &crate::zone::local())
 }
 
 #[cfg(test)]

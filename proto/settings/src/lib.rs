@@ -1,12 +1,15 @@
-//! The settings of a topic in one table, and the one grammar of sizes and times: what the broker, the command line and the
-//! resources of Kubernetes share. A leaf without dependencies.
+//! Input handling shared by the broker, the command line and the Kubernetes resources: the table of topic settings, the
+//! grammar of sizes and times, `~` in paths, and YAML diagnostics. A leaf without dependencies.
 
 mod effect;
 mod form;
+mod home;
 mod topic;
 mod units;
+pub mod yaml;
 
 pub use effect::{Effect, KEEPING_PATHS, Keeping, Units, delete_effect, move_effect};
 pub use form::Form;
+pub use home::expand_home;
 pub use topic::{MESSAGE_BYTES_MAX, Setting, TIME_MS_MAX, TOPIC_SETTINGS};
 pub use units::{show_size, show_time, size, time_ms};

@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use anyhow::{bail, ensure};
+use anyhow::{anyhow, bail, ensure};
+use headwater_settings::expand_home;
 
 const FORMS: &str = "fs: (the folder tier of the data directory), fs:///PATH, memory:, \
      s3://BUCKET/PREFIX?region=R&endpoint=URL, gcs://BUCKET/PREFIX?endpoint=URL, \
@@ -51,14 +52,18 @@ impl StoreUrl {
             ("fs", "") => Ok(StoreUrl::Fs { dir: None }),
             ("memory", "") => Ok(StoreUrl::Memory),
             ("fs", path) => {
-                let path = path.strip_prefix("//").unwrap_or_default();
+                let path = match path.strip_prefix("//") {
+                    Some(path) => path,
+                    None if path.starts_with('~') => path,
+                    None => "",
+                };
+                let dir = expand_home(path).map_err(|why| anyhow!("tier.url: {given} {why}"))?;
                 ensure!(
-                    path.starts_with('/') && !path.contains(['?', '#']),
+                    dir.is_absolute() && !path.contains(['?', '#']),
                     "tier.url: {given} is not an absolute path; write fs:///PATH, or fs: for the folder tier of the \
                      data directory"
                 );
-                let dir = Some(PathBuf::from(path));
-                Ok(StoreUrl::Fs { dir })
+                Ok(StoreUrl::Fs { dir: Some(dir) })
             }
             ("s3" | "gcs" | "azblob", rest) => Parts::parse(&given, scheme, rest)?.into_url(scheme),
             ("memory", _) => bail!("tier.url: {given} has text after memory:; write memory:"),

@@ -47,10 +47,10 @@ pub(crate) struct Args {
         short,
         long,
         value_name = "NAME",
-        conflicts_with_all = ["follow", "until", "partitions"]
+        conflicts_with_all = ["until", "partitions"]
     )]
     group: Option<String>,
-    /// Keep waiting for new records
+    /// Keep waiting for new records; implied by --group
     #[arg(short, long)]
     follow: bool,
     /// Start position: begin, end, -N (the newest N), @TIME, or an offset
@@ -90,6 +90,9 @@ pub(crate) struct TailArgs {
     /// `name` or `namespace/name`; several may be given
     #[arg(required = true, value_name = "TOPIC")]
     topics: Vec<String>,
+    /// No effect: tail always waits for new records
+    #[arg(short = 'f', long = "follow")]
+    _follow: bool,
     /// Start position: -N (the newest N), begin, end, @TIME, or an offset
     #[arg(
         long,
@@ -111,7 +114,7 @@ pub(crate) struct TailArgs {
 
 /// Runs `consume`.
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
-    let follow = args.follow;
+    let follow = args.follow || args.group.is_some();
     let (outcome, shown) = consume(args, session).await?;
     if outcome.is_ok() && shown.records == 0 && !follow && std::io::stdout().is_terminal() {
         session.talk.note("no records found; -f waits for new ones");

@@ -3,6 +3,7 @@
 pub(crate) mod broker;
 pub(crate) mod cluster;
 pub(crate) mod completion;
+mod confirm;
 pub(crate) mod consume;
 pub(crate) mod context;
 pub(crate) mod doctor;
@@ -10,6 +11,8 @@ pub(crate) mod group;
 #[cfg(feature = "kubernetes")]
 pub(crate) mod k8s;
 pub(crate) mod listing;
+#[cfg(feature = "embedded")]
+mod local;
 pub(crate) mod manual;
 pub(crate) mod operation;
 pub(crate) mod perf;

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use headwater_broker::recover::{LocalCopy, PartitionPlan, Plan, Recovery};
 use serde::Serialize;
 
+use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Failure, Outcome};
 use crate::output::{Answer, OutputArgs, columns, facts, print};
 use crate::session::Session;
@@ -23,12 +24,8 @@ pub(crate) struct Args {
     /// Do not read the tier; uploads that this broker does not know are deleted later
     #[arg(long, conflicts_with = "tier")]
     ignore_tier: bool,
-    /// Show what may be lost and change nothing
-    #[arg(long)]
-    dry_run: bool,
-    /// Skip confirmation
-    #[arg(short, long)]
-    yes: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -49,10 +46,10 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     if !view.0.is_needed {
         let note = "nothing to recover: this broker is the only voter; start it";
         session.talk.note(note);
-    } else if !args.dry_run {
+    } else if !args.confirm.dry_run {
         let question =
             "give up all other brokers permanently, with the records that only they hold?";
-        session.talk.confirm(question, args.yes)?;
+        session.talk.confirm(question, args.confirm.yes)?;
         recovery.apply().map_err(failed)?;
         let backup = view.0.backup_dir.display();
         session.talk.note(format!(

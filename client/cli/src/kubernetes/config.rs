@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use headwater_settings::{expand_home, yaml};
 use kube::Config;
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 
@@ -79,14 +80,16 @@ fn files(given: Option<&Path>, variable: Option<OsString>, home: Option<OsString
 fn merged(files: &[PathBuf], demanded: bool) -> Outcome<Option<Kubeconfig>> {
     let mut merged: Option<Kubeconfig> = None;
     for file in files {
+        let unreadable = || Failure::new(format!("cannot read the kubeconfig {}", file.display()));
+        let file = &expand_home(file).map_err(|why| unreadable().why(why))?;
         if !demanded && !file.exists() {
             continue;
         }
         let unusable = |error: kube::config::KubeconfigError| {
             let missing = demanded && !file.exists();
-            Failure::new(format!("cannot read the kubeconfig {}", file.display()))
+            unreadable()
                 .exit(if missing { Exit::NotFound } else { Exit::Error })
-                .why(chain(&error))
+                .why(yaml_artifact(file).unwrap_or_else(|| chain(&error)))
         };
         let next = Kubeconfig::read_from(file).map_err(unusable)?;
         merged = Some(match merged {
@@ -95,6 +98,15 @@ fn merged(files: &[PathBuf], demanded: bool) -> Outcome<Option<Kubeconfig>> {
         });
     }
     Ok(merged)
+}
+
+/// Names the tab, code fence or similar that makes a kubeconfig invalid.
+fn yaml_artifact(file: &Path) -> Option<String> {
+    let parser = |text: &str| Kubeconfig::from_yaml(text).map_err(|error| chain(&error));
+    match yaml::parse(&yaml::read(file).ok()?, parser) {
+        Err(error @ yaml::Error::Artifact { .. }) => Some(error.to_string()),
+        _ => None,
+    }
 }
 
 /// The context asked for, else the current one.

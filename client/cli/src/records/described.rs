@@ -115,7 +115,7 @@ fn decoded<E: Error>(text: Cow<'_, str>) -> Result<Option<Bytes>, E> {
     Ok(Some(bytes.into()))
 }
 
-/// Milliseconds since 1970, or RFC 3339.
+/// Milliseconds since 1970, or a time with an offset or a zone.
 fn timestamp<E: Error>(raw: &RawValue) -> Result<Option<i64>, E> {
     if raw.get() == "null" {
         return Ok(None);
@@ -123,7 +123,8 @@ fn timestamp<E: Error>(raw: &RawValue) -> Result<Option<i64>, E> {
     let time_ms = match raw.get().starts_with('"') {
         true => {
             let text = serde_json::from_str::<String>(raw.get()).map_err(E::custom)?;
-            parse_instant(&text).map(|instant| instant.as_millisecond())
+            let instant = parse_instant(&text).map_err(E::custom)?;
+            instant.map(|instant| instant.as_millisecond())
         }
         false => raw.get().parse().ok(),
     };

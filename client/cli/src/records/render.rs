@@ -68,7 +68,7 @@ impl Renderer {
         Renderer {
             format,
             paint,
-            zone: TimeZone::system(),
+            zone: crate::zone::local(),
             topics,
             null_marker,
         }

@@ -14,14 +14,19 @@ pub(crate) struct Cluster {
     stdout: BufReader<ChildStdout>,
     pub(crate) endpoint: String,
     /// Processes of the brokers.
-    brokers: Vec<String>,
+    pub(crate) brokers: Vec<String>,
 }
 
 impl Cluster {
     pub(crate) fn start(dir: &Path) -> Cluster {
+        Cluster::start_with(dir, &[])
+    }
+
+    pub(crate) fn start_with(dir: &Path, flags: &[&str]) -> Cluster {
         let mut child = program()
             .args(["cluster", "start", "--data-dir"])
             .arg(dir)
+            .args(flags)
             .stdout(Stdio::piped())
             .spawn()
             .expect("the program starts");
@@ -47,14 +52,20 @@ impl Cluster {
         }
     }
 
-    fn line(&mut self) -> String {
+    /// Sends Ctrl-C and expects a clean exit.
+    pub(crate) fn stop(&mut self) {
+        interrupt(&self.child);
+        assert_eq!(self.child.wait().expect("it ends").code(), Some(0));
+    }
+
+    pub(crate) fn line(&mut self) -> String {
         let mut line = String::new();
         let read = self.stdout.read_line(&mut line).expect("it can be read");
         assert_ne!(read, 0, "it has ended");
         line.trim_end().to_owned()
     }
 
-    fn run(&self, args: &[&str]) -> Run {
+    pub(crate) fn run(&self, args: &[&str]) -> Run {
         run(&[args, &["--endpoint", &self.endpoint]].concat())
     }
 }
@@ -142,8 +153,7 @@ fn a_cluster_on_one_machine_survives_a_broker_and_stops_with_ctrl_c() {
     let expected: Vec<usize> = (0..1000).map(|index| index / 2).collect();
     assert_eq!(numbers, expected);
 
-    interrupt(&cluster.child);
-    assert_eq!(cluster.child.wait().expect("it ends").code(), Some(0));
+    cluster.stop();
 }
 
 #[test]

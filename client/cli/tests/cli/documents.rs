@@ -40,6 +40,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("", "headwater k8s ", "needs Kubernetes; kubernetes.rs runs it against a mock"),
     ("", "headwater context import ", "needs Kubernetes; .ci/run executes it from the README"),
     ("", "headwater cluster start ", "uses fixed ports; this test starts it on free ones"),
+    ("", "headwater cluster restart ", "needs the directory of `cluster start`; local.rs runs it"),
     ("docs/clients.md", "", "needs Kafka clients; e2e/tests/kafka runs them"),
     ("README.md", "kcat ", "needs kcat; e2e/tests/kafka runs it"),
     ("docs/grpc.md", "grpcurl ", "needs grpcurl; e2e/tests/grpcurl.rs runs it"),

@@ -42,6 +42,8 @@ fn every_command_explains_itself() {
         "cluster",
         "cluster partitions",
         "cluster rebalance",
+        "cluster start",
+        "cluster restart",
         "broker",
         "broker replace",
         "quorum",

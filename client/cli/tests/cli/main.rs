@@ -10,7 +10,11 @@ mod documents;
 mod golden;
 #[cfg(feature = "embedded")]
 mod groups;
+#[cfg(feature = "embedded")]
+mod input;
 mod kubernetes;
+#[cfg(feature = "embedded")]
+mod local;
 #[path = "../../../../e2e/src/port.rs"]
 pub mod port;
 #[cfg(feature = "embedded")]

@@ -80,7 +80,7 @@ fn an_export_is_byte_equal_and_copies_a_topic() {
     let sample = std::fs::read_to_string(SAMPLE).expect("the sample is there");
     for topic in ["a", "b"] {
         broker
-            .run(&["topic", "create", topic])
+            .run(&["topic", "create", topic, "--partitions", "6"])
             .exits(0)
             .says("created with 6 partitions");
     }

@@ -33,6 +33,9 @@ pub(crate) enum Command {
     /// Start a local cluster of several brokers
     #[cfg(feature = "embedded")]
     Start(local::StartArgs),
+    /// Restart one broker of a running local cluster
+    #[cfg(feature = "embedded")]
+    Restart(local::RestartArgs),
     /// One of the brokers that `start` starts
     #[cfg(feature = "embedded")]
     #[command(hide = true)]
@@ -62,6 +65,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         Command::ElectLeader(args) => crate::interruptible(partitions::elect(args, session)).await,
         #[cfg(feature = "embedded")]
         Command::Start(args) => local::start(args, session).await,
+        #[cfg(feature = "embedded")]
+        Command::Restart(args) => crate::interruptible(local::restart(args, session)).await,
         #[cfg(feature = "embedded")]
         Command::RunBroker(args) => local::run_broker(args).await,
     }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use headwater_settings::expand_home;
 use kube::ResourceExt as _;
 
 use crate::failure::{Failure, Outcome};
@@ -70,7 +71,8 @@ fn remembered(flag: Option<PathBuf>, variable: Option<std::ffi::OsString>) -> Op
         let first = files.next();
         first.filter(|_| files.next().is_none())
     });
-    named.map(|path| std::path::absolute(&path).unwrap_or(path))
+    let path = expand_home(named?).ok()?;
+    Some(std::path::absolute(&path).unwrap_or(path))
 }
 
 #[cfg(test)]

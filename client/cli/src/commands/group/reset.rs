@@ -3,6 +3,7 @@
 use headwater_client::ResetTo;
 
 use super::{failed, views::ResetList};
+use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::position::From;
@@ -44,12 +45,8 @@ pub(crate) struct Args {
     /// Only these partitions of the topic; may be repeated
     #[arg(short, long = "partition", value_name = "N", requires = "topics")]
     partitions: Vec<u32>,
-    /// Show the effect and change nothing
-    #[arg(long)]
-    dry_run: bool,
-    /// Skip confirmation
-    #[arg(short, long)]
-    yes: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -80,12 +77,12 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         );
     }
     print(args.output.output, &effect)?;
-    if args.dry_run {
+    if args.confirm.dry_run {
         return Ok(());
     }
     session.talk.confirm(
         &format!("Reset the offsets of group {name} as shown?"),
-        args.yes,
+        args.confirm.yes,
     )?;
     let failed = reset(false).await?.failed();
     if failed > 0 {

@@ -47,16 +47,11 @@ pub(crate) struct TopicArgs {
     /// An existing topic [default: a temporary topic]
     #[arg(long)]
     topic: Option<String>,
-    /// Partitions of the temporary topic
-    #[arg(long, value_name = "N", default_value_t = 6, conflicts_with = "topic")]
-    partitions: u32,
+    /// Partitions of the temporary topic [default: 6]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    partitions: Option<u32>,
     /// Durability of the temporary topic: fsync or replicated [default: the broker's]
-    #[arg(
-        long,
-        value_name = "CLASS",
-        conflicts_with = "topic",
-        hide_possible_values = true
-    )]
+    #[arg(long, value_name = "CLASS", hide_possible_values = true)]
     durability: Option<topic::DurabilityArg>,
 }
 

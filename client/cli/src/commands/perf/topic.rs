@@ -5,9 +5,12 @@ use headwater_client::{Client, Error};
 
 use super::{TopicArgs, failed};
 use crate::contexts::Target;
-use crate::failure::Outcome;
+use crate::failure::{Failure, Outcome};
 use crate::session::Session;
 use crate::stop::interrupted;
+
+/// Independent of `topics.partitions`, so that measurements of different clusters can be compared.
+const PARTITIONS_DEFAULT: u32 = 6;
 
 /// When a batch counts as stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -32,10 +35,26 @@ impl PerfTopic {
     /// Finds or creates it.
     pub(super) async fn open(args: &TopicArgs, client: &Client, target: &Target) -> Outcome<Self> {
         let admin = client.admin();
+        let durability = args.durability.map(|durability| match durability {
+            DurabilityArg::Fsync => Durability::Fsync as i32,
+            DurabilityArg::Replicated => Durability::Replicated as i32,
+        });
         if let Some(name) = &args.topic {
             let name = target.topic(name);
-            let partitions = admin.get_topic(&name).await.map_err(failed)?.partitions;
-            let partitions = u32::try_from(partitions).unwrap_or(0);
+            let topic = admin.get_topic(&name).await.map_err(failed)?;
+            let partitions = u32::try_from(topic.partitions).unwrap_or(0);
+            let mismatch = |flag: &str| {
+                Failure::usage(format!("{flag} differs from the existing topic {name}")).fix(
+                    format!("leave {flag} out, or --topic for a temporary topic"),
+                )
+            };
+            if args.partitions.is_some_and(|wanted| wanted != partitions) {
+                return Err(mismatch("--partitions"));
+            }
+            let effective = topic.effective_config.and_then(|config| config.durability);
+            if durability.is_some() && durability != effective {
+                return Err(mismatch("--durability"));
+            }
             return Ok(PerfTopic {
                 name,
                 partitions,
@@ -43,21 +62,16 @@ impl PerfTopic {
             });
         }
         let name = target.topic(&format!("perf-{}", jiff::Timestamp::now().as_microsecond()));
-        let durability = args.durability.map(|durability| match durability {
-            DurabilityArg::Fsync => Durability::Fsync as i32,
-            DurabilityArg::Replicated => Durability::Replicated as i32,
-        });
+        let partitions = args.partitions.unwrap_or(PARTITIONS_DEFAULT);
         let config = TopicConfig {
             durability,
             ..TopicConfig::default()
         };
-        let created = admin
-            .create_topic(&name, args.partitions, config, false)
-            .await;
+        let created = admin.create_topic(&name, partitions, config, false).await;
         let own_id = Some(created.map_err(failed)?.topic_id);
         Ok(PerfTopic {
             name,
-            partitions: args.partitions,
+            partitions,
             own_id,
         })
     }

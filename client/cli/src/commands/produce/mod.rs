@@ -195,7 +195,8 @@ impl Args {
             return Err(Failure::usage("--key-separator is empty")
                 .fix("give the text between key and value, such as --key-separator :"));
         }
-        if format == InputFormat::Raw && self.encoding.is_some() {
+        // UTF-8 asks for no conversion, and raw input gets none.
+        if format == InputFormat::Raw && self.encoding.is_some_and(|it| it != encoding_rs::UTF_8) {
             return Err(Failure::usage("raw input has no encoding")
                 .why("it is stored byte for byte")
                 .fix("leave --encoding or --format raw out"));

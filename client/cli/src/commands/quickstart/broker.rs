@@ -1,19 +1,16 @@
 //! The broker inside the command.
 
 use std::io::ErrorKind;
+use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use headwater_broker::config::Settings;
 use headwater_broker::{Running, start};
 
 use super::STOP_MAX;
+use crate::commands::local::{self, LocalArgs, advertised};
 use crate::failure::{Failure, Outcome};
-
-/// Where clients look first.
-pub(super) const LISTEN_DEFAULT: &str = "127.0.0.1:7650";
-
-const HTTP_DEFAULT: &str = "127.0.0.1:7680";
-const FREE_PORT: &str = "127.0.0.1:0";
+use crate::talk::Talk;
 
 /// A broker that ends with this process.
 pub(super) struct LocalBroker {
@@ -22,16 +19,8 @@ pub(super) struct LocalBroker {
 
 impl LocalBroker {
     /// Opens or makes the data directory and listens.
-    pub(super) async fn start(
-        dir: &Path,
-        listen: &str,
-        http: Option<&str>,
-    ) -> Outcome<LocalBroker> {
-        let http = match http {
-            Some(http) => http,
-            None if listen == LISTEN_DEFAULT => HTTP_DEFAULT,
-            None => FREE_PORT,
-        };
+    pub(super) async fn start(args: &LocalArgs, talk: Talk) -> Outcome<LocalBroker> {
+        let dir = &args.data_dir;
         let Some(dir_text) = dir.to_str() else {
             return Err(Failure::usage("the data directory is not named in Unicode")
                 .fix("choose another with --dir"));
@@ -44,11 +33,29 @@ impl LocalBroker {
                 "headwater cluster start --data-dir {dir_text}, or choose another with --dir"
             )));
         }
+        args.check_addresses()?;
+        let listen = args.listen.unwrap_or(local::CLIENT_DEFAULT);
+        let or_free_port = |preferred: SocketAddr, flag: &str| {
+            if is_available(preferred, &[Some(listen), args.kafka, args.http]) {
+                return preferred;
+            }
+            talk.note(format!(
+                "{preferred} is in use; taking a free port instead (choose one with {flag})"
+            ));
+            SocketAddr::new(preferred.ip(), 0)
+        };
+        let kafka = args
+            .kafka
+            .unwrap_or_else(|| or_free_port(local::default_kafka(listen), "--kafka"));
+        let http = args
+            .http
+            .unwrap_or_else(|| or_free_port(local::default_http(listen), "--http"));
         let settings = Settings::embedded(&[
             ("data_dir", dir_text),
             ("form", "true"),
-            ("listen.client", listen),
-            ("listen.http", http),
+            ("listen.client", &listen.to_string()),
+            ("listen.kafka", &kafka.to_string()),
+            ("listen.http", &http.to_string()),
             // As the programs of people who try Kafka clients expect it.
             ("topics.auto_create", "true"),
             // Sealed segments go to a folder beside the logs, so that the quickstart shows how a tier works.
@@ -75,13 +82,17 @@ impl LocalBroker {
 
     /// Where clients connect.
     pub(super) fn endpoint(&self) -> String {
-        self.running.client_address().to_string()
+        advertised(self.running.client_address())
     }
 
-    /// Where Kafka clients connect, if the port was free.
+    /// Where Kafka clients connect.
     pub(super) fn kafka_endpoint(&self) -> Option<String> {
         let address = self.running.kafka_address();
-        address.map(|address| address.to_string())
+        address.map(advertised)
+    }
+
+    pub(super) fn http_endpoint(&self) -> String {
+        advertised(self.running.http_address())
     }
 
     /// Returns if the data directory fails.
@@ -110,6 +121,14 @@ impl LocalBroker {
     }
 }
 
+/// Whether a default address is free, and not claimed by a flag for another listener.
+fn is_available(address: SocketAddr, claimed: &[Option<SocketAddr>]) -> bool {
+    let mut claimed = claimed.iter().flatten();
+    address.port() == 0
+        || (claimed.all(|other| other.port() != address.port())
+            && TcpListener::bind(address).is_ok())
+}
+
 fn not_started(kind: Option<ErrorKind>, why: String, dir: &Path) -> Failure {
     let failure = Failure::new("cannot start the broker").why(why);
     let dir = dir.display();
@@ -125,5 +144,23 @@ fn not_started(kind: Option<ErrorKind>, why: String, dir: &Path) -> Failure {
             "stop whatever else uses {dir}, or choose another: headwater quickstart --dir DIR"
         )),
         _ => failure.fix("choose another data directory: headwater quickstart --dir DIR"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_default_port_that_is_in_use_is_replaced() {
+        let occupant = TcpListener::bind(local::loopback(0)).unwrap();
+        let used = occupant.local_addr().unwrap();
+        assert!(!is_available(used, &[]));
+        assert!(is_available(
+            local::loopback(0),
+            &[Some(local::loopback(0))]
+        ));
+        drop(occupant);
+        assert!(!is_available(used, &[Some(used)]));
     }
 }

@@ -5,7 +5,6 @@ mod flights;
 mod group;
 
 use std::ops::ControlFlow;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use headwater_client::types::{Finding, Severity, Topic, TopicConfig};
@@ -13,6 +12,7 @@ use headwater_client::{Admin, Client, ConsumerRecord, Error, ProducerConfig};
 
 use self::broker::LocalBroker;
 use self::flights::{ReadBack, SAMPLE, show};
+use super::local::{self, LocalArgs};
 use super::produce::send::{Defaults, Sender};
 use crate::failure::{Failure, Outcome};
 use crate::output::line;
@@ -51,15 +51,8 @@ const NEXT: [(&str, &str); 5] = [
 The flights left New York on 2013-01-01. The data directory is kept: a second quickstart finds the
 topic there and loads nothing twice. Remove the directory to start afresh.")]
 pub(crate) struct Args {
-    /// Data directory of the broker
-    #[arg(long, default_value = "headwater-data")]
-    dir: PathBuf,
-    /// Address for clients; port 0 takes a free one
-    #[arg(long, value_name = "HOST:PORT", default_value = broker::LISTEN_DEFAULT)]
-    listen: String,
-    /// Address for metrics and health [default: 127.0.0.1:7680, with --listen a free port]
-    #[arg(long, value_name = "HOST:PORT")]
-    http: Option<String>,
+    #[command(flatten)]
+    local: LocalArgs,
     /// Exit after the tour
     #[arg(long)]
     once: bool,
@@ -70,7 +63,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let started = Instant::now();
     let stop = stop_signal();
     tokio::pin!(stop);
-    let broker = LocalBroker::start(&args.dir, &args.listen, args.http.as_deref()).await?;
+    let broker = LocalBroker::start(&args.local, session.talk).await?;
     let page = Page {
         session,
         endpoint: broker.endpoint(),
@@ -79,7 +72,11 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     if let Some(kafka) = broker.kafka_endpoint() {
         page.more(&format!("and on {kafka} for Kafka clients"))?;
     }
-    page.more(&format!("data in {}", args.dir.display()))?;
+    page.more(&format!(
+        "metrics on http://{}/metrics",
+        broker.http_endpoint()
+    ))?;
+    page.more(&format!("data in {}", args.local.data_dir.display()))?;
     let outcome = tokio::select! {
         outcome = tour(&page) => outcome.map(|()| false),
         _ = &mut stop => Ok(true),
@@ -104,7 +101,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     page.step(
         "stopped",
         stopping,
-        &format!("the data stays in {}", args.dir.display()),
+        &format!("the data stays in {}", args.local.data_dir.display()),
     )
 }
 
@@ -138,15 +135,12 @@ impl Page<'_> {
 
     fn next_commands(&self) -> Outcome {
         let paint = self.session.talk.out;
-        // As this very program was called, so that the lines can be pasted.
-        let program = std::env::args()
-            .next()
-            .unwrap_or_else(|| "headwater".to_owned());
+        let program = local::program();
         line(&format!(
             "\n{} in another terminal:\n",
             paint.bold("Try next")
         ))?;
-        if self.endpoint != broker::LISTEN_DEFAULT {
+        if self.endpoint != local::CLIENT_DEFAULT.to_string() {
             let export = format!(
                 "export {}={}",
                 headwater_client::ENDPOINT_ENV,

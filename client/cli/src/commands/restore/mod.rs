@@ -10,6 +10,7 @@ use headwater_broker::restore::{Progress, RestoreOptions, restore};
 use indicatif::{ProgressBar, ProgressStyle};
 
 use self::view::ReportView;
+use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::session::Session;
@@ -34,6 +35,7 @@ Exit code 5: restored, but objects are missing or damaged, or, with --dry-run, w
 /// Restore a cluster from its tier into a new data directory
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
+#[command(mut_arg("yes", |arg| arg.help("Skip confirmation of --adopt")))]
 pub(crate) struct Args {
     /// The old cluster's tier.url
     #[arg(long, value_name = "URL")]
@@ -53,24 +55,20 @@ pub(crate) struct Args {
     /// Read every object and verify its checksum
     #[arg(long)]
     checksums: bool,
-    /// Show the result and write nothing
-    #[arg(long)]
-    dry_run: bool,
-    /// Skip confirmation of --adopt
-    #[arg(short, long)]
-    yes: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
 
 /// Runs it.
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
-    if args.adopt && !args.dry_run {
+    if args.adopt && !args.confirm.dry_run {
         let question = format!(
             "take over the objects in {}? Its cluster permanently stops uploading and deleting",
             args.from
         );
-        session.talk.confirm(&question, args.yes)?;
+        session.talk.confirm(&question, args.confirm.yes)?;
     }
     let mut options = RestoreOptions::new(&args.from, args.data_dir);
     if let Some(cluster) = &args.cluster {
@@ -83,7 +81,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     options.credentials_dir = args.credentials_dir;
     options.adopt = args.adopt;
     options.checksums = args.checksums;
-    options.dry_run = args.dry_run;
+    options.dry_run = args.confirm.dry_run;
     let bar = Bar::new(session.talk);
     let shown = bar.clone();
     options.progress = Arc::new(move |progress| shown.show(progress));

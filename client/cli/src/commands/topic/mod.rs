@@ -11,6 +11,7 @@ use headwater_settings::KEEPING_PATHS;
 use settings::SettingArgs;
 use views::{TopicDescription, TopicList, TopicView};
 
+use crate::commands::confirm::ConfirmArgs;
 use crate::commands::listing::ListArgs;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, print};
@@ -24,9 +25,9 @@ pub(crate) enum Command {
     Create {
         /// `name` or `namespace/name`
         topic: String,
-        /// Number of partitions; can only grow later
-        #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u32).range(1..))]
-        partitions: u32,
+        /// Number of partitions; can only grow later [default: the broker's topics.partitions]
+        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+        partitions: Option<u32>,
         /// Replicas per partition [default: 3, or the number of brokers if lower]
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
         replication_factor: Option<i32>,
@@ -53,18 +54,15 @@ pub(crate) enum Command {
         output: OutputArgs,
     },
     /// Change a topic's settings
+    #[command(mut_arg("yes", |arg| arg.help("Skip confirmation when turning tiering off")))]
     Edit {
         /// `name` or `namespace/name`
         topic: String,
         /// New number of replicas per partition
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
         replication_factor: Option<i32>,
-        /// Check everything, change nothing
-        #[arg(long)]
-        dry_run: bool,
-        /// Skip confirmation when turning tiering off
-        #[arg(short, long)]
-        yes: bool,
+        #[command(flatten)]
+        confirm: ConfirmArgs,
         #[command(flatten)]
         output: OutputArgs,
         #[command(flatten)]
@@ -106,7 +104,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let name = target.topic(&topic);
             let wanted = Topic {
                 name: name.clone(),
-                partitions: i32::try_from(partitions).unwrap_or(i32::MAX),
+                // 0 selects the cluster's default.
+                partitions: i32::try_from(partitions.unwrap_or(0)).unwrap_or(i32::MAX),
                 replication_factor: replication_factor.unwrap_or_default(),
                 config: Some(settings.config),
                 ..Topic::default()
@@ -161,8 +160,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             topic,
             replication_factor,
             settings,
-            dry_run,
-            yes,
+            confirm: ConfirmArgs { dry_run, yes },
             output,
         } => {
             let SettingArgs { config, mut paths } = settings;

@@ -1,10 +1,12 @@
 //! `headwater cluster start`: several brokers on this machine, each a process of its own.
 
+mod control;
 mod places;
+mod ports;
 mod processes;
+mod restarts;
 
 use std::collections::VecDeque;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use headwater_broker::config::{ConfigError, Machine};
@@ -12,13 +14,18 @@ use headwater_broker::config::{RawConfig, Settings};
 use headwater_client::types::{Broker, BrokerState};
 use headwater_client::{Client, ENDPOINT_ENV};
 
+pub(crate) use self::control::{RestartArgs, restart};
 use self::places::{Places, Way};
 use self::processes::{Ended, Processes};
+use self::restarts::{Restarts, first_ready};
+use crate::commands::local::{LocalArgs, advertised, program};
 use crate::failure::{Failure, Outcome};
 use crate::output::{columns, line};
 use crate::session::Session;
 use crate::stop::stop_signal;
 use crate::units::{show_duration, show_many};
+
+const DATA_DIR_DEFAULT: &str = "headwater-cluster";
 
 /// How often the cluster is asked whether its brokers are there.
 const LOOK_INTERVAL: Duration = Duration::from_millis(200);
@@ -29,19 +36,20 @@ const PATIENCE: Duration = Duration::from_secs(15);
 /// Start a local cluster of several brokers
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Each broker is a process of its own, with a folder, a log and a configuration file in the data
-directory. They listen on 127.0.0.1 only: the first on 7650 (clients), 9092 (Kafka clients) and
-7680 (metrics), the others on the next free ports. Ctrl-C stops them.
+Each broker is a process, with a directory, a log and a configuration file in the data directory.
+--listen, --kafka and --http are the first broker's addresses; the others take the next free ports.
+Ctrl-C stops all brokers. `headwater cluster restart N` restarts one, also after it was killed.
 
-The same command on the same directory brings the cluster back with its data. With a higher
---brokers more of them join. Remove the directory to start afresh.")]
+The same command on the same directory brings the cluster back with its data and its ports; address
+flags then apply to that run only. With a higher --brokers more of them join. Remove the directory
+to start afresh.")]
+#[command(mut_arg("data_dir", |arg| arg.default_value(DATA_DIR_DEFAULT)))]
 pub(crate) struct StartArgs {
     /// Number of brokers [default: as in the data directory, or 3]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=9))]
     brokers: Option<u16>,
-    /// Data directory of the cluster
-    #[arg(long, value_name = "DIR", default_value = "headwater-cluster")]
-    data_dir: PathBuf,
+    #[command(flatten)]
+    local: LocalArgs,
 }
 
 /// What a broker of the cluster is told.
@@ -56,13 +64,13 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
     let started = Instant::now();
     let stop = stop_signal();
     tokio::pin!(stop);
-    let places = Places::prepare(&args.data_dir, args.brokers)?;
+    let (places, mut control) = Places::prepare(&args.local, args.brokers)?;
     let page = Page {
         session,
         places: &places,
     };
     let count = show_many(places.ways.len(), "broker");
-    let dir = args.data_dir.display();
+    let dir = places.dir.display();
     session
         .talk
         .note(format!("starting {count}, data in {dir}"));
@@ -75,25 +83,45 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
     for way in present {
         processes.start(&places, way)?;
     }
+    let mut restarts = Restarts::default();
     let (mut is_ready, mut is_late) = (false, false);
     loop {
         let look = async {
             tokio::time::sleep(LOOK_INTERVAL).await;
             client.admin().brokers().await.unwrap_or_default()
         };
+        let restarting = restarts.starting(&processes);
         tokio::select! {
             _ = &mut stop => break,
             ended = processes.next_end() => {
-                page.ended(&ended, processes.is_empty())?;
+                restarts.on_exit(&ended, &places, &mut processes).await;
+                if !processes.is_up(&ended.way) {
+                    page.ended(&ended, processes.is_empty())?;
+                }
                 if processes.is_empty() {
                     return Err(nothing_left(&ended));
                 }
+            }
+            request = control.next() => {
+                let (number, count) = (request.broker, places.ways.len());
+                match places.ways.iter().find(|way| way.number == number) {
+                    None => request.respond(&Err(format!("the cluster has brokers 1 to {count}"))).await,
+                    Some(way) if new.iter().any(|new| new.number == way.number) => {
+                        request.respond(&Err("it has not joined the cluster yet".to_owned())).await;
+                    }
+                    Some(way) => restarts.begin(request, way, &places, &mut processes).await,
+                }
+            }
+            way = first_ready(restarting) => {
+                let process = processes.id(&way);
+                page.restarted(&way, process)?;
+                restarts.finish(&way, Ok(process)).await;
             }
             brokers = look, if !is_ready => {
                 let is_live = |way: &&Way| id_of(way, &brokers).is_some();
                 if !processes.running().all(|way| is_live(&way)) {
                     if started.elapsed() > PATIENCE && !std::mem::replace(&mut is_late, true) {
-                        let logs = args.data_dir.join("broker-*.log");
+                        let logs = places.dir.join("broker-*.log");
                         let logs = logs.display();
                         session.talk.note(format!("some brokers are not ready yet; see {logs}"));
                     }
@@ -109,6 +137,8 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
             }
         }
     }
+    // Callers of `cluster restart` learn at once that the cluster stops.
+    drop((control, restarts));
     let stopping = Instant::now();
     tokio::select! {
         () = processes.stop() => {}
@@ -125,7 +155,10 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
 /// Runs one broker until standard input ends, as it does with the process that has started it.
 pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
     let settings = settings(&args.broker).map_err(|error| {
-        Failure::usage("the broker cannot run with these settings").why(error.to_string())
+        // One line, which `cluster start` repeats from the log.
+        Failure::usage(format!(
+            "the broker cannot run with these settings: {error}"
+        ))
     })?;
     let stop = async {
         let orphaned = tokio::task::spawn_blocking(|| {
@@ -148,7 +181,7 @@ fn settings(args: &headwater_broker::args::Args) -> Result<Settings, ConfigError
 
 /// The id of a broker that is live.
 fn id_of(way: &Way, brokers: &[Broker]) -> Option<i32> {
-    let address = way.listen.client.to_string();
+    let address = advertised(way.listen.client);
     let mut brokers = brokers.iter();
     let found = brokers.find(|broker| broker.address == address)?;
     (found.state() != BrokerState::Fenced).then_some(found.broker_id)
@@ -174,12 +207,36 @@ impl Page<'_> {
         } else {
             "; the others keep running"
         };
-        let Ended { name, why, log } = ended;
-        let log = log.display();
+        let (name, why, log) = (ended.way.name(), &ended.why, ended.log.display());
         line(&format!(
             "{} {name} has ended{others} ({why}; its log is {log})",
             paint.red("✗")
+        ))?;
+        if is_last {
+            return Ok(());
+        }
+        let command = paint.cyan(self.restart_command(&ended.way));
+        line(&format!("  start it again with: {command}"))
+    }
+
+    fn restarted(&self, way: &Way, process: u32) -> Outcome {
+        let mark = self.session.talk.out.green("✓");
+        line(&format!(
+            "{mark} {} restarted, as process {process}",
+            way.name()
         ))
+    }
+
+    /// The path is absolute, because another terminal may be in another directory.
+    fn restart_command(&self, way: &Way) -> String {
+        let dir = &self.places.dir;
+        let dir = std::path::absolute(dir).unwrap_or_else(|_| dir.clone());
+        let dir = shell_word(&dir.to_string_lossy());
+        format!(
+            "{} cluster restart {} --data-dir {dir}",
+            program(),
+            way.number
+        )
     }
 
     fn ready(&self, since: Instant, processes: &Processes, brokers: &[Broker]) -> Outcome {
@@ -203,13 +260,11 @@ impl Page<'_> {
         };
         let header = ["id", "clients", "kafka", "metrics", "process", "data"];
         line(&columns(&header, &[0, 4], processes.running().map(row)))?;
-        // As this very program was called, so that the lines can be pasted.
-        let program = std::env::args().next();
-        let program = program.unwrap_or_else(|| "headwater".to_owned());
+        let program = program();
         let next = [
             format!("export {ENDPOINT_ENV}={}", self.places.endpoint()),
             format!("{program} cluster brokers"),
-            format!("{program} topic create orders"),
+            format!("{program} topic create orders --partitions 6"),
             format!("{program} topic describe orders"),
         ];
         line(&format!(
@@ -219,6 +274,21 @@ impl Page<'_> {
         for command in next {
             line(&format!("  {}", paint.cyan(command)))?;
         }
-        line("\nServing until Ctrl-C. Kill a process to see the others take over.")
+        if let Some(way) = self.places.ways.last() {
+            line(
+                "\nKill a process to see the others take over. To restart one broker, killed or not:\n",
+            )?;
+            line(&format!("  {}", paint.cyan(self.restart_command(way))))?;
+        }
+        line("\nServing until Ctrl-C.")
+    }
+}
+
+fn shell_word(text: &str) -> String {
+    let is_plain = |c: char| c.is_alphanumeric() || "/._-".contains(c);
+    if text.chars().all(is_plain) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
     }
 }

@@ -1,15 +1,18 @@
 //! Where the brokers of a local cluster keep their data and listen.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-use serde::{Deserialize, Serialize};
+use headwater_settings::yaml;
+use serde::Deserialize;
 use serde_json::json;
 
+use super::control::Control;
+use super::ports::{self, Listen};
+use crate::commands::local::{LocalArgs, advertised};
 use crate::failure::{Failure, Outcome};
 
 /// Brokers of a new cluster, if nobody says how many.
@@ -28,17 +31,8 @@ pub(super) struct Places {
 #[derive(Clone, Debug)]
 pub(super) struct Way {
     /// From 1 on.
-    number: u16,
+    pub(super) number: u16,
     pub(super) listen: Listen,
-}
-
-/// Addresses of a broker, as its configuration file has them.
-#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
-pub(super) struct Listen {
-    pub(super) client: SocketAddr,
-    pub(super) internal: SocketAddr,
-    pub(super) http: SocketAddr,
-    pub(super) kafka: SocketAddr,
 }
 
 /// What counts here of a configuration file; people may have added to it.
@@ -64,13 +58,15 @@ impl Way {
 
 impl Places {
     /// Reads what the directory has, and makes what it does not have.
-    pub(super) fn prepare(dir: &Path, brokers: Option<u16>) -> Outcome<Places> {
+    pub(super) fn prepare(args: &LocalArgs, brokers: Option<u16>) -> Outcome<(Places, Control)> {
+        let dir = &args.data_dir;
         let failed = |error: io::Error| {
             Failure::new(format!("cannot use the data directory {}", dir.display()))
                 .why(error.to_string())
                 .fix("choose another with --data-dir")
         };
         fs::create_dir_all(dir).map_err(failed)?;
+        let control = Control::bind(dir)?;
         let mut ways = Vec::new();
         while let Some(way) = read(dir, ways.len() as u16 + 1)? {
             ways.push(way);
@@ -97,17 +93,16 @@ impl Places {
             ))
             .fix("leave --brokers out, or choose another --data-dir"));
         }
-        let listens = ways.iter().map(|way| way.listen);
-        let ports = listens.flat_map(|it| [it.client, it.internal, it.http, it.kafka]);
-        let mut taken: BTreeSet<u16> = ports.map(|address| address.port()).collect();
-        for number in present + 1..=wanted {
-            let listen = Listen::choose(number - 1, &mut taken);
-            let way = Way { number, listen };
-            write(dir, &way).map_err(failed)?;
-            ways.push(way);
+        let stored: Vec<_> = ways.iter().map(|way| way.listen).collect();
+        let assigned = (1..).zip(ports::assign(args, &stored, wanted)?);
+        let ways: Vec<_> = assigned
+            .map(|(number, listen)| Way { number, listen })
+            .collect();
+        for way in &ways[stored.len()..] {
+            write(dir, way).map_err(failed)?;
         }
         let dir = dir.to_owned();
-        Ok(Places { dir, ways })
+        Ok((Places { dir, ways }, control))
     }
 
     /// Those that start at once, and those that join one after the other. A cluster needs most of its brokers to come
@@ -142,35 +137,10 @@ impl Places {
         let addresses: Vec<_> = self
             .ways
             .iter()
-            .map(|way| way.listen.client.to_string())
+            .map(|way| advertised(way.listen.client))
             .collect();
         addresses.join(",")
     }
-}
-
-impl Listen {
-    /// The well-known ports for the first broker, those next to them for the others, if they are free.
-    fn choose(index: u16, taken: &mut BTreeSet<u16>) -> Listen {
-        let mut free = |port: u16, step: u16| {
-            let mut ports = (port..port + 1000).step_by(usize::from(step));
-            let is_free =
-                |port: &u16| !taken.contains(port) && TcpListener::bind(local(*port)).is_ok();
-            // Where a thousand ports are in use the broker says what is wrong.
-            let port = ports.find(is_free).unwrap_or(port);
-            taken.insert(port);
-            local(port)
-        };
-        Listen {
-            client: free(7650 + 2 * index, 2),
-            internal: free(7651 + 2 * index, 2),
-            http: free(7680 + index, 1),
-            kafka: free(9092 + index, 1),
-        }
-    }
-}
-
-fn local(port: u16) -> SocketAddr {
-    (Ipv4Addr::LOCALHOST, port).into()
 }
 
 fn read(dir: &Path, number: u16) -> Outcome<Option<Way>> {
@@ -181,12 +151,12 @@ fn read(dir: &Path, number: u16) -> Outcome<Option<Way>> {
             .why(why)
             .fix("correct the file, or choose another --data-dir")
     };
-    let text = match fs::read_to_string(&path) {
+    let text = match yaml::read(&path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         text => text.map_err(|error| malformed(error.to_string()))?,
     };
-    let written: Written =
-        serde_yaml::from_str(&text).map_err(|error| malformed(error.to_string()))?;
+    let written: Written = yaml::parse(&text, |text| serde_yaml::from_str(text))
+        .map_err(|error| malformed(error.to_string()))?;
     let listen = written.listen;
     Ok(Some(Way { number, listen }))
 }
@@ -208,7 +178,7 @@ fn write(dir: &Path, way: &Way) -> io::Result<()> {
     write_whole(
         dir,
         &way.config(),
-        &format!("# Read at each `headwater cluster start`.\n{text}"),
+        &format!("# Read at each `headwater cluster start` and `cluster restart`.\n{text}"),
     )
 }
 

@@ -27,12 +27,14 @@ struct Process {
     id: u32,
     log: PathBuf,
     /// The broker stops when it ends, however this process does.
-    _stdin: Option<ChildStdin>,
+    stdin: Option<ChildStdin>,
 }
 
 /// A broker that has ended.
 pub(super) struct Ended {
-    pub(super) name: String,
+    pub(super) way: Way,
+    /// Whether [`Processes::request_stop`] was called for it.
+    pub(super) was_requested: bool,
     pub(super) why: String,
     pub(super) log: PathBuf,
 }
@@ -55,6 +57,15 @@ impl Processes {
                 "memory.limit_bytes={}",
                 memory_bytes.max(MEMORY_BYTES_MIN)
             ));
+        // Flags may have overridden the addresses in the file.
+        let listen = way.listen;
+        for (key, address) in [
+            ("client", listen.client),
+            ("kafka", listen.kafka),
+            ("http", listen.http),
+        ] {
+            command.arg("--set").arg(format!("listen.{key}={address}"));
+        }
         if places.is_new() {
             command.arg("--form");
         } else if places.ways.len() > 1 {
@@ -86,7 +97,7 @@ impl Processes {
             way: way.clone(),
             id,
             log,
-            _stdin: child.stdin.take(),
+            stdin: child.stdin.take(),
         });
         self.ends.spawn_blocking(move || (id, child.wait()));
         Ok(())
@@ -107,6 +118,19 @@ impl Processes {
         process.map_or(0, |process| process.id)
     }
 
+    /// Begins the graceful shutdown of one broker. Returns false if it is not running.
+    pub(super) fn request_stop(&mut self, way: &Way) -> bool {
+        let mut running = self.running.iter_mut();
+        let process = running.find(|process| process.way.number == way.number);
+        process.map(|process| process.stdin = None).is_some()
+    }
+
+    /// Whether the broker is running and not shutting down.
+    pub(super) fn is_up(&self, way: &Way) -> bool {
+        let mut running = self.running.iter();
+        running.any(|process| process.way.number == way.number && process.stdin.is_some())
+    }
+
     /// Waits until a broker ends.
     pub(super) async fn next_end(&mut self) -> Ended {
         loop {
@@ -115,14 +139,22 @@ impl Processes {
             };
             let (id, status) = ended.expect("waiting does not panic");
             let mut ended = self.running.extract_if(.., |process| process.id == id);
-            if let Some(Process { way, log, .. }) = ended.next() {
+            if let Some(Process {
+                way, log, stdin, ..
+            }) = ended.next()
+            {
                 let status = status.map_or_else(|error| error.to_string(), |it| it.to_string());
                 let why = match last_words(&log) {
                     Some(words) => format!("{status}, {words}"),
                     None => status,
                 };
-                let name = way.name();
-                return Ended { name, why, log };
+                let was_requested = stdin.is_none();
+                return Ended {
+                    way,
+                    was_requested,
+                    why,
+                    log,
+                };
             }
         }
     }

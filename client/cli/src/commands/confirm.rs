@@ -1,0 +1,11 @@
+//! Flags of commands that can be previewed and that ask before they act.
+
+#[derive(Clone, Copy, Debug, clap::Args)]
+pub(crate) struct ConfirmArgs {
+    /// Show the effect and change nothing
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// Skip confirmation
+    #[arg(short, long)]
+    pub(crate) yes: bool,
+}

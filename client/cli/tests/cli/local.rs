@@ -1,0 +1,164 @@
+//! The flags that `quickstart` and `cluster start` share, and `cluster restart`.
+
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::process::Command;
+
+use crate::broker::Broker;
+use crate::cluster::{Cluster, choose_ports};
+use crate::port::free_port;
+use crate::support::{run, run_with_input};
+
+/// Sends ApiVersions v0 and expects its correlation id back.
+fn assert_serves_kafka(address: &str) {
+    let mut stream = TcpStream::connect(address).unwrap();
+    stream
+        .write_all(&[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 7, 0, 0])
+        .unwrap();
+    let mut head = [0; 8];
+    stream.read_exact(&mut head).unwrap();
+    assert_eq!(head[4..], [0, 0, 0, 7]);
+}
+
+#[test]
+fn quickstart_on_another_port_serves_kafka_and_prints_where() {
+    let broker = Broker::start();
+    let (before, _) = broker
+        .said
+        .split_once(" for Kafka clients")
+        .expect(&broker.said);
+    assert_serves_kafka(before.rsplit(' ').next().unwrap());
+}
+
+#[test]
+fn a_port_that_is_in_use_is_an_error_that_names_its_flag() {
+    let occupant = TcpListener::bind("127.0.0.1:0").unwrap();
+    let used = occupant.local_addr().unwrap().to_string();
+    for command in [&["quickstart", "--once"][..], &["cluster", "start"]] {
+        for (flag, dir_flag) in [
+            ("--listen", "--dir"),
+            ("--kafka", "--data-dir"),
+            ("--http", "--dir"),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            let flags = [dir_flag, dir.path().to_str().unwrap(), flag, &used];
+            run(&[command, &flags].concat())
+                .exits(1)
+                .says(&format!("cannot listen on {used} ({flag})"));
+        }
+    }
+}
+
+#[test]
+fn address_flags_apply_to_a_new_and_to_an_existing_cluster() {
+    let dir = tempfile::tempdir().unwrap();
+    for _ in 0..2 {
+        let [listen, kafka, http] = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));
+        let flags = [
+            "--brokers",
+            "1",
+            "--listen",
+            &listen,
+            "--kafka",
+            &kafka,
+            "--http",
+            &http,
+        ];
+        let mut cluster = Cluster::start_with(dir.path(), &flags);
+        assert_eq!(cluster.endpoint, listen);
+        // The only broker can be restarted too, and keeps the addresses of this run.
+        run(&[
+            "cluster",
+            "restart",
+            "1",
+            "--dir",
+            dir.path().to_str().unwrap(),
+            "--timeout=5m",
+        ])
+        .exits(0);
+        assert_serves_kafka(&kafka);
+        TcpStream::connect(&http).unwrap();
+        cluster.stop();
+    }
+}
+
+#[test]
+fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().to_str().unwrap();
+    let restart = |broker| {
+        run(&[
+            "cluster",
+            "restart",
+            broker,
+            "--data-dir",
+            path,
+            "--timeout=5m",
+        ])
+    };
+    restart("1").exits(3).says("no local cluster is running");
+    choose_ports(dir.path(), 3);
+    let mut cluster = Cluster::start(dir.path());
+    run(&["cluster", "start", "--dir", path])
+        .exits(1)
+        .says("already running");
+    restart("4").exits(1).says("brokers 1 to 3");
+    cluster.run(&["topic", "create", "t"]).exits(0);
+    run_with_input(
+        &["produce", "t", "--endpoint", &cluster.endpoint],
+        b"kept\n",
+    )
+    .exits(0);
+
+    restart("broker-1").exits(0).says("broker-1 restarted");
+    assert!(cluster.line().contains("broker-1 restarted"));
+
+    let signal = |signal, process: &str| {
+        Command::new("kill")
+            .args([signal, process])
+            .status()
+            .unwrap()
+    };
+    assert!(signal("-9", &cluster.brokers[1]).success());
+    assert!(cluster.line().contains("broker-2 has ended"));
+    let hint = cluster.line();
+    assert!(
+        hint.ends_with(&format!("cluster restart 2 --data-dir {path}")),
+        "{hint}"
+    );
+    let config = dir.path().join("broker-2.yaml");
+    let valid = std::fs::read_to_string(&config).unwrap();
+    std::fs::write(&config, "log:\n\tlevel: info\n").unwrap();
+    restart("2").exits(1).says("line 2 has a tab");
+    std::fs::write(&config, valid).unwrap();
+    restart("2").exits(0);
+
+    let second = cluster.endpoint.split(',').nth(1).unwrap();
+    assert_eq!(
+        run(&["consume", "t", "--endpoint", second]).exits(0).stdout,
+        "kept\n"
+    );
+    assert!(
+        signal("-0", &cluster.brokers[2]).success(),
+        "broker-3 kept its process"
+    );
+    cluster.stop();
+}
+
+#[test]
+fn topic_create_follows_the_brokers_partition_count() {
+    let dir = tempfile::tempdir().unwrap();
+    choose_ports(dir.path(), 1);
+    let config = dir.path().join("broker-1.yaml");
+    let text = std::fs::read_to_string(&config).unwrap();
+    std::fs::write(&config, text + "topics:\n  partitions: 3\n").unwrap();
+    let cluster = Cluster::start(dir.path());
+    cluster
+        .run(&["topic", "create", "a"])
+        .exits(0)
+        .says("with 3 partitions");
+    cluster
+        .run(&["topic", "create", "b", "--partitions", "2"])
+        .exits(0)
+        .says("with 2 partitions");
+}
