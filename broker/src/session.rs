@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use headwater_core::lease;
+use headwater_core::quorum::Status;
 
 /// A broker that the quorum has not heard for a session may have been replaced everywhere. Its lease expires
 /// some time before the quorum gives its partitions to others. Cheap to clone.
@@ -13,6 +14,8 @@ pub struct Session {
     confirmed_ms: Arc<AtomicU64>,
     /// The highest confirmation so far. `confirmed_ms` drops to 0 in an election.
     last_confirmed_ms: Arc<AtomicU64>,
+    /// `confirmed_ms`, or 0 while the broker may hold leaderships that have moved.
+    lease_ms: Arc<AtomicU64>,
 }
 
 impl Session {
@@ -21,12 +24,15 @@ impl Session {
         Session {
             confirmed_ms: Arc::new(AtomicU64::new(u64::MAX)),
             last_confirmed_ms: Arc::default(),
+            lease_ms: Arc::new(AtomicU64::new(u64::MAX)),
         }
     }
 
-    /// The quorum has got what was sent then; `None`: nothing for long.
-    pub(crate) fn confirm(&self, sent_ms: Option<u64>) {
-        let sent_ms = sent_ms.unwrap_or(0);
+    /// Takes the result of a turn of the quorum.
+    pub(crate) fn update(&self, status: &Status) {
+        let sent_ms = status.confirmed_ms.unwrap_or(0);
+        let lease_ms = status.lease_ms.unwrap_or(0);
+        self.lease_ms.store(lease_ms, Ordering::Release);
         self.last_confirmed_ms.fetch_max(sent_ms, Ordering::AcqRel);
         self.confirmed_ms.store(sent_ms, Ordering::Release);
     }
@@ -36,14 +42,14 @@ impl Session {
         lease::is_expired(self.confirmed_ms.load(Ordering::Acquire), now_ms)
     }
 
-    /// Whether `acks=all` appends may go on although the session is over.
-    pub fn is_within_grace(&self, now_ms: u64) -> bool {
-        lease::is_within_grace(self.last_confirmed_ms.load(Ordering::Acquire), now_ms)
+    /// Whether this broker may act as the leader of its partitions and groups.
+    pub fn has_lease(&self, now_ms: u64) -> bool {
+        !lease::is_expired(self.lease_ms.load(Ordering::Acquire), now_ms)
     }
 
-    /// When the quorum has surely heard this broker, by its monotonic clock; the present time where it is alone.
-    pub fn confirmed_ms(&self, now_ms: u64) -> u64 {
-        self.confirmed_ms.load(Ordering::Acquire).min(now_ms)
+    /// Whether `acks=all` appends may go on without the lease.
+    pub fn is_within_grace(&self, now_ms: u64) -> bool {
+        lease::is_within_grace(self.last_confirmed_ms.load(Ordering::Acquire), now_ms)
     }
 }
 
@@ -55,12 +61,15 @@ mod tests {
     fn a_session_ends_for_the_broker_before_it_ends_for_the_quorum() {
         let session = Session::endless();
         assert!(!session.is_over(u64::MAX));
-        session.confirm(Some(1_000));
-        assert!(!session.is_over(3_499));
+        assert!(session.has_lease(u64::MAX));
+        session.update(&Status {
+            confirmed_ms: Some(1_000),
+            ..Status::default()
+        });
+        assert!(!session.is_over(3_499) && !session.has_lease(3_499));
         assert!(session.is_over(3_500));
-        session.confirm(None);
+        session.update(&Status::default());
         assert!(session.is_over(3_500));
-        assert_eq!(session.confirmed_ms(3_500), 0);
         assert!(session.is_within_grace(10_999) && !session.is_within_grace(11_000));
     }
 }

@@ -36,7 +36,7 @@ impl Backup {
             return;
         };
         // What another broker coordinates by now is for that one to write; and this one may not know yet.
-        if broker.session.is_over(broker.clock.now().monotonic_ms) {
+        if !broker.session.has_lease(broker.clock.now().monotonic_ms) {
             return;
         }
         let image = broker.image();

@@ -281,7 +281,7 @@ fn context(broker: &Broker) -> TurnContext {
         now,
         storage_full: broker.storage.is_full_for_groups(),
         wall_clock_suspect: broker.clock.is_suspect(),
-        cut_off: broker.session.is_over(now.monotonic_ms),
+        cut_off: !broker.session.has_lease(now.monotonic_ms),
         within_grace: broker.session.is_within_grace(now.monotonic_ms),
     }
 }

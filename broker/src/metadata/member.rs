@@ -153,7 +153,7 @@ impl Member {
         let status = self.quorum.status(&context);
         self.underway.expire(context.now_ms, status.applied);
         self.warn_if_lost(context.now_ms, &status);
-        self.parts.session.confirm(status.confirmed_ms);
+        self.parts.session.update(&status);
         self.parts.status.send_if_modified(|known| {
             let is_news = (known.term, known.leader, &known.voters)
                 != (status.term, status.leader, &status.voters);

@@ -217,7 +217,7 @@ impl Shard {
             now,
             storage_full: self.env.storage.is_full(),
             wall_clock_suspect: self.env.clock.is_suspect(),
-            cut_off: self.env.session.is_over(now.monotonic_ms),
+            cut_off: !self.env.session.has_lease(now.monotonic_ms),
             within_grace: self.env.session.is_within_grace(now.monotonic_ms),
         }
     }

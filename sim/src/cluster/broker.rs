@@ -83,6 +83,7 @@ pub(super) struct Process {
     pub(super) confirmed_ms: u64,
     /// The highest `confirmed_ms` so far. That one drops to 0 in an election.
     pub(super) last_confirmed_ms: u64,
+    pub(super) lease_ms: u64,
     /// A newer image is to be carried out.
     pub(super) has_news: bool,
     /// Its registration and its logs, once the metadata know of this start.
@@ -171,7 +172,7 @@ impl Process {
 
     /// Whether the quorum may have given it up: some time before that does, as no two clocks run alike.
     pub(super) fn is_cut_off(&self, now_ms: u64) -> bool {
-        lease::is_expired(self.confirmed_ms, self.now(now_ms).monotonic_ms)
+        lease::is_expired(self.lease_ms, self.now(now_ms).monotonic_ms)
     }
 
     pub(super) fn turn_context(&self, now_ms: u64) -> TurnContext {
@@ -281,6 +282,7 @@ impl Simulation {
             quorum: quorum.expect("what was promised can be read"),
             confirmed_ms: 0,
             last_confirmed_ms: 0,
+            lease_ms: 0,
             has_news: false,
             open: None,
             stopping_since_ms: None,

@@ -134,6 +134,8 @@ pub struct Status {
     pub applied: u64,
     /// When this broker sent the last message that the quorum has surely got, by its monotonic clock in milliseconds.
     pub confirmed_ms: Option<u64>,
+    /// `confirmed_ms` while this broker may act on its leaderships; see [`lease`](crate::lease).
+    pub lease_ms: Option<u64>,
     /// The image holds all that was committed before this time, by this broker's monotonic clock in milliseconds.
     pub informed_ms: Option<u64>,
     /// Every present or former voter. Empty unless this broker leads.
@@ -165,6 +167,8 @@ pub struct Quorum {
     rejoin: Option<Rejoin>,
     /// The newest confirmation under any leader. It bridges an election.
     last_confirmed_ms: Option<u64>,
+    /// [`Status::lease_ms`].
+    lease_ms: Option<u64>,
     /// Set by [`Quorum::resign`].
     is_resigning: bool,
     outputs: Vec<Output>,
@@ -225,6 +229,7 @@ impl Quorum {
             followed_ms: None,
             rejoin: None,
             last_confirmed_ms: None,
+            lease_ms: None,
             is_resigning: false,
             outputs: Vec::new(),
             log,
@@ -259,6 +264,7 @@ impl Quorum {
             voters: self.log.voters().clone(),
             applied: self.applied,
             confirmed_ms: self.session_ms(context),
+            lease_ms: self.lease_ms,
             informed_ms: self.informed_ms(context),
             progress: self.progress(context),
         }
@@ -294,6 +300,7 @@ impl Quorum {
         self.spread(context);
         self.send_timeout_now(context);
         self.last_confirmed_ms = self.last_confirmed_ms.max(self.confirmed_ms(context));
+        self.renew_lease(context);
         Ok(std::mem::take(&mut self.outputs))
     }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::entry::Payload;
 use super::{Context, Quorum, Role, Voters};
 use crate::ids::BrokerId;
+use crate::lease;
 use crate::limits::{
     QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN, QUORUM_SESSION_MS, QUORUM_VOTER_REPLACE_MS,
 };
@@ -36,6 +37,26 @@ impl Quorum {
         let is_recent = |ms: &u64| context.now_ms.saturating_sub(*ms) < QUORUM_PATIENCE_MS_MAX;
         let previous = self.last_confirmed_ms.filter(is_recent);
         self.confirmed_ms(context).max(previous)
+    }
+
+    /// A broker whose lease has expired may have been replaced as leader. One confirmed message does not tell it so.
+    pub(super) fn renew_lease(&mut self, context: &Context) {
+        let is_valid = |ms: u64| !lease::is_expired(ms, context.now_ms);
+        let is_current = match &self.role {
+            Role::Leader(leading) => self.committed >= leading.begun,
+            Role::Follower | Role::Candidate(_) => self.followed_ms.is_some_and(is_valid),
+        };
+        let may_renew = self.lease_ms.is_some_and(is_valid) || (is_current && self.is_unfenced());
+        self.lease_ms = self.session_ms(context).filter(|_| may_renew);
+    }
+
+    /// Uncommitted entries count too. A fenced broker asks to be unfenced only after it has given up its leaderships.
+    fn is_unfenced(&self) -> bool {
+        let mut pending = (self.applied + 1..).map_while(|index| self.log.entry(index));
+        self.image.broker(self.own).is_some_and(|own| !own.fenced)
+            && !pending.any(|entry| {
+                matches!(entry.command(), Ok(Some(Command::FenceBroker(it))) if it.broker == self.own)
+            })
     }
 
     /// Since when this broker may lack something that is committed. A leader that is deposed learns that within

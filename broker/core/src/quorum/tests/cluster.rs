@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::*;
 use crate::ids::{ClusterId, IncarnationId, Peer, StorageId};
+use crate::lease;
 use crate::metadata::{
     AllocateProducerIds, Command, Duty, FEATURE_LEVEL, FormCluster, RegisterBroker,
 };
@@ -205,6 +206,11 @@ impl Cluster {
     }
 
     /// Whether `broker` is fenced, as `by` knows it.
+    pub(super) fn has_lease(&self, broker: u32) -> bool {
+        let lease_ms = self.status(broker).lease_ms;
+        lease_ms.is_some_and(|ms| !lease::is_expired(ms, self.now_ms))
+    }
+
     pub(super) fn is_fenced(&self, by: u32, broker: u32) -> bool {
         let image = self.nodes[&by].quorum.as_ref().unwrap().image();
         image.broker(BrokerId(broker)).unwrap().fenced
@@ -517,6 +523,7 @@ impl Cluster {
                 confirmed_ms + 1_000 > self.now_ms,
                 "broker {broker} is not heard"
             );
+            assert!(self.has_lease(broker), "broker {broker} has no lease");
             assert!(status.informed_ms.unwrap() + 3_000 > self.now_ms);
         }
     }

@@ -93,6 +93,21 @@ fn a_broker_that_receives_nothing_stays_fenced() {
 }
 
 #[test]
+fn a_broker_that_returns_has_no_lease_until_it_is_unfenced() {
+    for seed in 0..20 {
+        for away in [1, 2, 4] {
+            let mut cluster = settled(seed, 4);
+            cluster.cut_off(away, true);
+            run_until(&mut cluster, |it| it.is_fenced(3, away));
+            cluster.cut_off(away, false);
+            run_until(&mut cluster, |it| it.has_lease(away));
+            let leader = cluster.last_leader();
+            assert!(!cluster.is_fenced(leader, away), "seed {seed}, {away}");
+        }
+    }
+}
+
+#[test]
 fn a_leader_that_resigns_or_leaves_is_succeeded_without_an_election_timeout() {
     for is_leaving in [false, true] {
         // The network delays one message in twenty for long, so the median counts.
@@ -118,7 +133,7 @@ fn a_transfer_ends_no_session() {
     assert!(cluster.resign(1));
     for _ in 0..100 {
         cluster.run(10, Faults::NONE);
-        assert!((1..=4).all(|id| cluster.status(id).confirmed_ms.is_some()));
+        assert!((1..=4).all(|id| cluster.has_lease(id)));
     }
     assert_ne!(cluster.last_leader(), 1);
 }
