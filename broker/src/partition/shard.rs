@@ -121,6 +121,8 @@ impl Shard {
             }
             self.tick();
             self.take_turns();
+            // Also when no replica took a turn: a leader's stream waits for this memory.
+            self.replicating.clear();
             self.cut_logs();
             self.tell_closed();
             self.start_round();
@@ -242,7 +244,6 @@ impl Shard {
                 self.carry_out(key, output);
             }
         }
-        self.replicating.clear();
     }
 
     fn carry_out(&mut self, key: PartitionKey, output: Output) {

@@ -146,3 +146,20 @@ fn what_a_follower_says_before_its_leader_has_heard_of_it_counts() {
     let committed = || bench.handle.published().unwrap().high_watermark;
     bench.until(|_| committed() == Offset::new(1));
 }
+
+#[test]
+fn a_response_for_a_closed_replica_gives_its_memory_back() {
+    let bench = Bench::start();
+    let key = bench.handle.key;
+    let (done, closed) = oneshot::channel();
+    bench.shard.send(Message::Close { key, done });
+    closed.blocking_recv().unwrap();
+
+    let responses = Arc::new(tokio::sync::Semaphore::new(1));
+    let memory = Arc::new(responses.clone().try_acquire_owned().unwrap());
+    let input = Input::Tick;
+    bench.shard.send(Message::Replicate { key, input, memory });
+    WAIT.until_blocking("the memory is free", || {
+        responses.try_acquire().ok().map(drop)
+    });
+}
