@@ -169,6 +169,7 @@ impl Simulation {
         self.leader = Some(id);
         let tiered = head.map(|head| self.tiered(head));
         let lead = Input::Lead {
+            unclean: None,
             successors: None,
             epoch,
             partition_epoch: 0,

@@ -4,7 +4,7 @@ use headwater_record::LeaderEpoch;
 
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::{Broker, Image, Partition, SAFETY_LEVEL};
-use crate::replica::Input;
+use crate::replica::{Input, UncleanElection};
 
 /// What a replica is there for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +21,8 @@ pub enum Role {
         followers: Vec<Peer>,
         /// See [`Input::Lead`].
         successors: Option<Vec<BrokerId>>,
+        /// See [`Input::Lead`].
+        unclean: Option<UncleanElection>,
     },
     /// To have what the leader has.
     Follow {
@@ -67,10 +69,17 @@ impl Role {
         let others = others.filter(|broker| *broker != own && !partition.isr.contains(broker));
         let in_sync = partition.isr.iter().copied();
         let complete = partition.isr.iter().chain(&partition.eligible).copied();
-        let successors = complete.filter(|broker| *broker != own).collect();
+        let successors: Vec<BrokerId> = complete.filter(|broker| *broker != own).collect();
+        let successors = (image.feature_level() >= SAFETY_LEVEL).then_some(successors);
+        let is_alone = successors.as_ref().is_some_and(Vec::is_empty);
+        let unclean = partition.tier.map(|head| UncleanElection {
+            loss_epoch: partition.loss_epoch,
+            tier_epoch: head.leader_epoch,
+        });
         Role::Lead {
             epoch,
-            successors: (image.feature_level() >= SAFETY_LEVEL).then_some(successors),
+            successors,
+            unclean: unclean.filter(|it| is_alone && it.tier_epoch < it.loss_epoch),
             partition_epoch: partition.epoch,
             in_sync: in_sync.filter(|broker| *broker != own).map(peer).collect(),
             followers: others.filter(|broker| is_live(*broker)).map(peer).collect(),
@@ -110,7 +119,9 @@ impl From<Role> for Input {
                 in_sync,
                 followers,
                 successors,
+                unclean,
             } => Input::Lead {
+                unclean,
                 successors,
                 epoch,
                 partition_epoch,

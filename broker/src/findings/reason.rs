@@ -59,6 +59,9 @@ findings! {
     NoLeader "NO_LEADER" Critical,
         "All brokers with a complete copy of a partition are down.",
         "restart the brokers that hold its replicas; only if their disks are lost, run `headwater cluster elect-leader`, which can lose records";
+    LeaderUnverified "LEADER_UNVERIFIED" Critical,
+        "A restarted leader serves no reads until another complete replica has confirmed its log, and all of those are down.",
+        "start one of those brokers; if their disks are lost, run `headwater broker replace` for them, which gives up the records that only they held";
     TooFewInSync "TOO_FEW_IN_SYNC" Critical,
         "A partition has fewer replicas in sync than its topic requires. Produce with acks=all is refused.",
         "bring back the brokers that are down; if none is, check the disks and the network between leader and followers";

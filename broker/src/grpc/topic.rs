@@ -412,7 +412,8 @@ fn partition_to_wire(broker: &Broker, topic: &Topic, index: usize) -> v1::Partit
         ..Default::default()
     };
     if let Some(published) = broker.published(topic, index) {
-        wire.unreported = false;
+        // A leader that does not serve yet does not know its high watermark.
+        wire.unreported = published.leads.is_some() && published.leader_epoch.is_none();
         wire.log_start_offset = published.view.log_start().to_i64();
         wire.high_watermark = published.high_watermark.to_i64();
         wire.log_end_offset = published.view.end().to_i64();

@@ -23,6 +23,7 @@ mod reports;
 mod stage;
 mod tier_owners;
 mod topic_defaults;
+mod unclean;
 mod upgrade;
 
 use std::time::{Duration, Instant};

@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::fixture::{WAIT, health, json, run, start, wait_until_live};
 
 /// Produces numbered lines of 1,000 bytes that begin with `prefix`.
-fn produce(broker: &Broker, prefix: &str, count: usize, flags: &str) {
+pub(crate) fn produce(broker: &Broker, prefix: &str, count: usize, flags: &str) {
     let file = tempfile::NamedTempFile::new().unwrap();
     let lines = (0..count).map(|number| format!("{prefix}{number:0997}\n"));
     std::fs::write(&file, lines.collect::<String>()).unwrap();
@@ -22,7 +22,7 @@ fn produce(broker: &Broker, prefix: &str, count: usize, flags: &str) {
 }
 
 /// Waits until the topic can be read, and returns the three-letter prefix of each record.
-fn consume(broker: &Broker) -> Vec<String> {
+pub(crate) fn consume(broker: &Broker) -> Vec<String> {
     let consume = || headwater(&broker.endpoint(), &["consume", "t"]);
     let output = WAIT.until_blocking("the topic can be read", || {
         observe(consume(), |output| output.status.success())
@@ -31,11 +31,11 @@ fn consume(broker: &Broker) -> Vec<String> {
     text.lines().map(|line| line[..3].to_owned()).collect()
 }
 
-fn partition(broker: &Broker) -> Value {
+pub(crate) fn partition(broker: &Broker) -> Value {
     json(broker, "topic describe t")["partitions"][0].clone()
 }
 
-fn wait_for_isr(broker: &Broker, isr: &[u32]) {
+pub(crate) fn wait_for_isr(broker: &Broker, isr: &[u32]) {
     let isr = Value::from(isr);
     WAIT.until_blocking(&format!("a leader and the ISR {isr}"), || {
         observe(partition(broker), |it| {
@@ -50,7 +50,7 @@ fn directory(broker: &Broker) -> std::path::PathBuf {
     broker.data_dir().join("topics").join(id).join("0")
 }
 
-fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy(from: &Path, to: &Path) {
     let status = Command::new("cp")
         .arg("-a")
         .arg(from.join("."))

@@ -95,6 +95,11 @@ async fn one_survivor_of_three_becomes_a_whole_cluster_again() {
     let replace = |lost: Broker| Broker::start_with(lost.options().clone());
     let new: Vec<Broker> = brokers.into_iter().map(replace).collect();
     wait_until_live(&survivor, 3);
+    let report = health(&survivor);
+    assert!(
+        report.contains("fewer replicas than their topic"),
+        "{report}"
+    );
     let command = plan["commands_for_replicas"][0].as_str().unwrap();
     run(&survivor, command.strip_prefix("headwater ").unwrap());
     in_sync(&survivor, 3).await;

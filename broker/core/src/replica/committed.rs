@@ -12,6 +12,8 @@ pub(super) struct Committed {
     mark: CommitMark,
     persisted: CommitMark,
     persisted_ms: Option<u64>,
+    /// The mark that a recorded loss has reset, until a leader raises it again.
+    reset_from: Option<Offset>,
 }
 
 impl Committed {
@@ -28,6 +30,7 @@ impl Committed {
             mark,
             persisted: mark,
             persisted_ms: None,
+            reset_from: None,
         }
     }
 
@@ -39,13 +42,21 @@ impl Committed {
     pub(super) fn enter(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         let is_lost = self.mark.epoch < loss_epoch;
         if is_lost {
+            self.reset_from = self.reset_from.or(Some(self.mark.end));
             self.mark.end = Offset::ZERO;
         }
         self.mark.epoch = epoch;
         is_lost
     }
 
+    /// The mark as it was before a loss, unless this replica has led or been confirmed by a leader since.
+    pub(super) fn before_loss(&self, loss_epoch: LeaderEpoch) -> Option<Offset> {
+        let unchanged = (self.mark.epoch < loss_epoch).then_some(self.mark.end);
+        self.reset_from.or(unchanged)
+    }
+
     pub(super) fn raise(&mut self, high_watermark: Offset) {
+        self.reset_from = None;
         self.mark.end = self.mark.end.max(high_watermark);
     }
 

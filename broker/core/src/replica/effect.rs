@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ReplicaConfig;
 use super::fetch::{Diverged, Fetch, Records};
+use super::tier::UncleanElection;
 use crate::ids::{BrokerId, Peer};
 
 /// Names a request that waits for an answer. The driver makes them; a replica only returns them.
@@ -96,6 +97,8 @@ pub enum Input {
         followers: Vec<Peer>,
         /// The other in-sync and eligible replicas; `None` below the feature level at which a leader can resign.
         successors: Option<Vec<BrokerId>>,
+        /// Set if this replica is the only complete one, and the tier's head is older than the last unclean election.
+        unclean: Option<UncleanElection>,
     },
     /// Another broker leads the partition.
     Follow {

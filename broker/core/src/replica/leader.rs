@@ -16,6 +16,7 @@ mod waiting;
 
 use std::collections::VecDeque;
 
+use headwater_log::LogError;
 use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -108,6 +109,13 @@ impl Leader {
             && !self.is_resigning()
     }
 
+    /// Blocking.
+    pub(super) fn begin_behind_tier(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
+        local.begin_behind_tier()?;
+        self.found_end = self.found_end.min(LogEnd::of(&local.log));
+        Ok(())
+    }
+
     pub(super) fn is_resigning(&self) -> bool {
         self.resigns_for.is_some()
     }
@@ -122,7 +130,8 @@ impl Leader {
 
     /// Moves the high watermark to where all in-sync replicas are, if there are enough of them.
     fn advance(&self, local: &mut LocalLog) {
-        if self.in_sync.count() >= local.config.min_in_sync && !self.is_resigning() {
+        let is_trusted = !self.is_resigning() && !local.conflicts_with_tier;
+        if self.in_sync.count() >= local.config.min_in_sync && is_trusted {
             let own_end = local.stored_end();
             let stored_end = self.in_sync.least_stored_end(own_end);
             let stored_end = planted::instead(Bug::HighWatermarkAhead, stored_end, own_end);

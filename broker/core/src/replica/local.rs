@@ -32,6 +32,8 @@ pub(super) struct LocalLog {
     unsynced_since_ms: Option<u64>,
     /// What the tier holds of the partition; empty if nothing.
     pub(super) in_tier: Range<Offset>,
+    /// The leader's uncommitted records overlap the tier's, and are about to be discarded.
+    pub(super) conflicts_with_tier: bool,
     /// Local copies of what is in the tier go at once.
     pub(super) eager: bool,
     /// A write or a sync failed: nothing is accepted or confirmed any more.
@@ -55,6 +57,7 @@ impl LocalLog {
             sync_running: false,
             unsynced_since_ms: None,
             in_tier: Offset::ZERO..Offset::ZERO,
+            conflicts_with_tier: false,
             eager: false,
             failed: false,
         }

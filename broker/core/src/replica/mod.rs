@@ -47,7 +47,7 @@ use self::follower::Follower;
 use self::leader::Leader;
 pub use self::leader::Unverified;
 use self::local::LocalLog;
-pub use self::tier::TierView;
+pub use self::tier::{TierView, UncleanElection};
 use crate::ids::BrokerId;
 pub use crate::ids::Peer;
 use crate::metadata::LogEnd;
@@ -151,9 +151,13 @@ impl Replica {
                     in_sync,
                     followers,
                     successors,
+                    unclean,
                 },
-                _,
+                role,
             ) => {
+                if let Some(election) = unclean.filter(|_| !matches!(role, Role::Leader(_))) {
+                    local.compare_with_tier(election);
+                }
                 let epochs = (epoch, partition_epoch);
                 self.lead(context, epochs, (&in_sync, &followers), successors, outputs);
             }
@@ -201,7 +205,7 @@ impl Replica {
             }
             (Input::StreamClosed(stream), Role::Leader(leader)) => leader.stream_closed(stream),
             (Input::Retain { start }, Role::Leader(_)) => local.retain(start, outputs),
-            (Input::Fetched { by, fetch }, Role::Leader(leader)) => {
+            (Input::Fetched { by, fetch }, Role::Leader(leader)) if !local.conflicts_with_tier => {
                 leader.fetched(local, context, by, &fetch, outputs);
             }
             (Input::Replicate(records), Role::Follower(follower)) => {
@@ -267,6 +271,7 @@ impl Replica {
         if self.local.committed.enter(epoch, loss_epoch) {
             self.local.high_watermark = self.local.log.local_start();
         }
+        self.local.conflicts_with_tier = false;
         self.local.forget_wanted_start();
         self.role = Role::Follower(Follower::new(epoch, is_leaving));
         self.local.reclaim_leftovers(outputs);
@@ -302,7 +307,7 @@ impl Replica {
     pub fn truncate(&mut self) -> Result<(), LogError> {
         match &mut self.role {
             Role::Follower(follower) => follower.truncate(&mut self.local),
-            Role::Leader(_) => self.local.begin_behind_tier(),
+            Role::Leader(leader) => leader.begin_behind_tier(&mut self.local),
             Role::Idle => Ok(()),
         }
     }

@@ -157,6 +157,7 @@ impl Bench {
 
 fn lead() -> Input {
     Input::Lead {
+        unclean: None,
         successors: None,
         epoch: LeaderEpoch(1),
         partition_epoch: 0,

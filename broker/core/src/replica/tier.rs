@@ -41,6 +41,15 @@ pub struct TierView {
     pub rest_bytes: u64,
 }
 
+/// An unclean election, after which the tier may hold other records than the leader's log.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct UncleanElection {
+    /// The leader epoch that it began.
+    pub loss_epoch: LeaderEpoch,
+    /// The leader epoch of the tier's head.
+    pub tier_epoch: LeaderEpoch,
+}
+
 impl LocalLog {
     /// What of the log could be uploaded.
     pub(super) fn tier_view(&self, leader_epoch: Option<LeaderEpoch>) -> TierView {
@@ -91,15 +100,28 @@ impl LocalLog {
     /// Whether the tier has records that the log has lost, as all replicas may have after a power cut. Who leads has to
     /// begin anew behind them, or others would get their offsets.
     pub(super) fn is_behind_tier(&self) -> bool {
-        self.log.end() < self.in_tier.end
+        self.log.end() < self.in_tier.end || self.conflicts_with_tier
+    }
+
+    /// A leader that this replica never copied from may have committed other records at the offsets of its uncommitted
+    /// tail, and uploaded them. The tier's records are committed, so they win.
+    pub(super) fn compare_with_tier(&mut self, election: UncleanElection) {
+        let committed = self.committed.before_loss(election.loss_epoch);
+        self.conflicts_with_tier = self.log.last_epoch() < Some(election.tier_epoch)
+            && committed.is_some_and(|committed| committed < self.in_tier.end);
     }
 
     /// Goes on behind what the tier holds. Blocking.
     pub(super) fn begin_behind_tier(&mut self) -> Result<(), LogError> {
-        match self.is_behind_tier() && !self.failed {
-            true => self.begin_anew(self.in_tier.start, self.in_tier.end, &[]),
-            false => Ok(()),
+        if !self.is_behind_tier() || self.failed {
+            return Ok(());
         }
+        if self.log.end() > self.in_tier.end {
+            self.log.truncate(self.in_tier.end)?;
+        }
+        self.begin_anew(self.in_tier.start, self.in_tier.end, &[])?;
+        self.conflicts_with_tier = false;
+        Ok(())
     }
 
     /// Only the leader moves the log start, and never beyond what is committed.

@@ -12,11 +12,11 @@ use crate::findings::{Finding, FindingReason as Reason};
 const TOPICS_NAMED_MAX: usize = 8;
 
 impl Broker {
-    /// A cluster of one broker has none.
+    /// A single broker has them only after a recovery or a restore.
     pub(super) fn cluster_findings(&self) -> Vec<Finding> {
         let image = self.image();
         if image.brokers().count() < 2 {
-            return Vec::new();
+            return too_few_in_sync(&image).into_iter().collect();
         }
         let mut findings = Vec::new();
         if !self.in_quorum() {
@@ -31,8 +31,26 @@ impl Broker {
         findings.extend(image.brokers().filter(|it| it.fenced).map(fenced));
         findings.extend(image.brokers().filter_map(impaired));
         findings.extend(image.brokers().filter_map(|it| drained(&image, it)));
+        findings.extend(self.unverified_leaders(&image));
+        findings.extend(too_few_in_sync(&image));
         findings.extend(replication(&image));
         findings
+    }
+
+    fn unverified_leaders(&self, image: &Image) -> Option<Finding> {
+        let own = self.identity.broker_id;
+        let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
+        let affected = Affected::find(image, |topic, index, partition| {
+            partition.isr == [own]
+                && !partition.eligible.is_empty()
+                && partition.eligible.iter().all(is_down)
+                && (self.published(topic, index)).is_some_and(|it| it.unverified.is_some())
+        })?;
+        let fault = format!(
+            "that broker {own} cannot serve until {} can confirm its log",
+            brokers(&affected.eligible)
+        );
+        Some(affected.finding(Reason::LeaderUnverified, &fault))
     }
 }
 
@@ -65,7 +83,12 @@ fn drained(image: &Image, broker: &Registered) -> Option<Finding> {
         Duty::Leaving => {
             let mut partitions = image.all_partitions();
             let is_needed = partitions.any(|(_, it)| it.final_replicas().contains(id));
+            let is_awaited = |it: &Partition| it.leader.is_none() && it.replicas.contains(id);
             let remedy = match (broker.fenced, is_needed) {
+                (true, _) if image.all_partitions().any(|(_, it)| is_awaited(it)) => {
+                    "start it again, because partitions without a leader wait for it; see NO_LEADER"
+                        .to_owned()
+                }
                 (true, true) => format!(
                     "start a broker with an empty data directory, then run `headwater broker replace {id} --wait`"
                 ),
@@ -79,33 +102,55 @@ fn drained(image: &Image, broker: &Registered) -> Option<Finding> {
     }
 }
 
+fn has_too_few(topic: &Topic, partition: &Partition) -> bool {
+    partition.leader.is_some() && partition.isr.len() < topic.min_in_sync() as usize
+}
+
+fn too_few_in_sync(image: &Image) -> Option<Finding> {
+    let affected = Affected::find(image, |topic, _, partition| has_too_few(topic, partition))?;
+    let fault =
+        "with fewer replicas in sync than their topics require, which reject writes with acks=all";
+    let finding = affected.finding(Reason::TooFewInSync, fault);
+    Some(finding.with_remedy(affected.remedy(image)))
+}
+
 fn replication(image: &Image) -> impl Iterator<Item = Finding> {
-    let too_few = |topic: &Topic, partition: &Partition| {
-        partition.leader.is_some() && partition.isr.len() < topic.min_in_sync() as usize
-    };
-    let behind = |topic: &Topic, partition: &Partition| {
+    let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
+    let behind = Affected::find(image, |topic, _, partition| {
+        let replicas = partition.final_replicas();
+        let awaits_broker = |id: &BrokerId| !partition.isr.contains(id) && is_down(id);
         partition.leader.is_some()
-            && partition.isr.len() < partition.final_replicas().len()
-            && !too_few(topic, partition)
-    };
-    let leaderless = Affected::find(image, |_, partition| partition.leader.is_none());
-    let (too_few, behind) = (
-        Affected::find(image, too_few),
-        Affected::find(image, behind),
-    );
+            && (partition.isr.len() < replicas.len() || replicas.iter().any(awaits_broker))
+            && !has_too_few(topic, partition)
+    });
+    let staying = image
+        .brokers()
+        .filter(|it| it.duty != Duty::Leaving)
+        .count();
+    // The groups topic grows by itself.
+    let short = Affected::find(image, |topic, _, partition| {
+        let factor = topic.replication_factor as usize;
+        image.groups_topic() != Some(topic.id)
+            && partition.final_replicas().len() < factor
+            && factor <= staying
+    });
+    let leaderless = Affected::find(image, |_, _, partition| partition.leader.is_none());
     let findings = [
         leaderless.map(|affected| {
             let fault = "without a leader, which can be neither written nor read";
             affected.finding(Reason::NoLeader, fault)
         }),
-        too_few.map(|affected| {
-            let fault = "with fewer replicas in sync than their topics require, which reject writes with acks=all";
-            let finding = affected.finding(Reason::TooFewInSync, fault);
+        behind.map(|affected| {
+            let finding =
+                affected.finding(Reason::ReplicasBehind, "with replicas that are not in sync");
             finding.with_remedy(affected.remedy(image))
         }),
-        behind.map(|affected| {
-            let finding = affected.finding(Reason::ReplicasBehind, "with replicas that are not in sync");
-            finding.with_remedy(affected.remedy(image))
+        short.map(|affected| {
+            let fault = "with fewer replicas than their topic's replication factor";
+            let finding = affected.finding(Reason::ReplicasBehind, fault);
+            finding.with_remedy(
+                "run `headwater topic edit TOPIC --replication-factor N` with the topic's factor",
+            )
         }),
     ];
     findings.into_iter().flatten()
@@ -119,14 +164,20 @@ struct Affected<'a> {
     names: Vec<&'a str>,
     leaders: BTreeSet<BrokerId>,
     out_of_sync: BTreeSet<BrokerId>,
+    eligible: BTreeSet<BrokerId>,
 }
 
 impl<'a> Affected<'a> {
-    fn find(image: &'a Image, has_fault: impl Fn(&Topic, &Partition) -> bool) -> Option<Self> {
+    fn find(
+        image: &'a Image,
+        has_fault: impl Fn(&Topic, usize, &Partition) -> bool,
+    ) -> Option<Self> {
         let mut affected = Affected::default();
         for topic in image.all_topics() {
             let before = affected.partitions;
-            for partition in topic.partitions.iter().filter(|it| has_fault(topic, it)) {
+            let partitions = topic.partitions.iter().enumerate();
+            for (_, partition) in partitions.filter(|(index, it)| has_fault(topic, *index, it)) {
+                affected.eligible.extend(&partition.eligible);
                 affected.partitions += 1;
                 affected.leaders.extend(partition.leader);
                 let replicas = partition.final_replicas().iter();

@@ -85,6 +85,7 @@ impl Bench {
             shown: handle.shown.clone(),
             config: config(),
             role: Role::Lead {
+                unclean: None,
                 successors: None,
                 epoch: LeaderEpoch(1),
                 partition_epoch: 0,

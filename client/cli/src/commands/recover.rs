@@ -107,6 +107,10 @@ impl Answer for PlanView {
                 sections.push(format!("{title}\n  {}", commands.join("\n  ")));
             }
         }
+        sections.push(
+            "Lost offsets are reused. Before producers resume, reset each group whose offset exceeds the log end."
+                .to_owned(),
+        );
         sections.join("\n\n")
     }
 

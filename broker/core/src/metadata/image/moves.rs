@@ -168,8 +168,10 @@ impl Image {
         if may_confirm && partition.leader == Some(broker) {
             partition.change(|partition| {
                 partition.leader_epoch.0 += 1;
-                partition.loss_epoch = partition.leader_epoch;
-                partition.eligible.clear();
+                // Giving up the eligible replicas comes first: a live follower may hold more than the leader.
+                if std::mem::take(&mut partition.eligible).is_empty() {
+                    partition.loss_epoch = partition.leader_epoch;
+                }
             });
             return Ok(Applied::LeadsWithLoss);
         }

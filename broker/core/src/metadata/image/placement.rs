@@ -149,12 +149,13 @@ impl Image {
         let hosts = self.hosts(replication_factor).into_iter();
         let held = hosts.filter_map(|id| Some((id, self.brokers.get(&id)?.replicas)));
         let mut held: BTreeMap<BrokerId, usize> = held.collect();
-        let racks = self.racks();
+        let (racks, live) = (self.racks(), self.live_brokers());
+        let is_up = |id: BrokerId| self.feature_level < SAFETY_LEVEL || live.has(id);
         let mut plan = Vec::with_capacity(partitions.len());
         for partition in partitions {
             let mut replicas = partition.final_replicas().to_vec();
             while replicas.len() > wanted {
-                let place = partition.least_needed(&replicas);
+                let place = partition.least_needed(&replicas, is_up);
                 replicas.remove(place);
             }
             while replicas.len() < wanted {
@@ -197,11 +198,11 @@ impl Image {
 
 impl Partition {
     /// Which of these replicas, by its place, the partition can best do without.
-    fn least_needed(&self, replicas: &[BrokerId]) -> usize {
+    fn least_needed(&self, replicas: &[BrokerId], is_up: impl Fn(BrokerId) -> bool) -> usize {
         let need = |id: &BrokerId| {
             let leads = self.leader == Some(*id);
             let may_lead = self.eligible.contains(id) || self.last_known.contains_key(id);
-            (leads, self.isr.contains(id), may_lead)
+            (leads, self.isr.contains(id), may_lead, is_up(*id))
         };
         let last_first = replicas.iter().enumerate().rev();
         let least = last_first.min_by_key(|(_, id)| need(id));

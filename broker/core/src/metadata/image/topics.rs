@@ -14,7 +14,7 @@ use crate::limits::{
     TOMBSTONE_HEADS_MAX, TOMBSTONES_MAX, TOPIC_PARTITIONS_MAX, TOPICS_MAX,
 };
 use crate::metadata::applied::Applied;
-use crate::metadata::command::{CreateTopic, DeleteTopic, GROUPS_LEVEL, UpdateTopic};
+use crate::metadata::command::{CreateTopic, DeleteTopic, GROUPS_LEVEL, SAFETY_LEVEL, UpdateTopic};
 use crate::metadata::parts::{Tombstone, Topic, TopicDefaults};
 use crate::metadata::refused::Refused;
 use crate::metadata::tier::TierHead;
@@ -155,7 +155,11 @@ impl Image {
         if !config_changed && !factor_changed && asked == present {
             return Ok(Applied::Nothing);
         }
-        let added = self.place(present, asked, replication_factor)?;
+        let added = if asked == present && self.feature_level >= SAFETY_LEVEL {
+            Vec::new()
+        } else {
+            self.place(present, asked, replication_factor)?
+        };
         if factor_changed {
             let plan = self.plan_replicas(&topic.partitions, replication_factor)?;
             self.put_replicas(*id, replication_factor, plan);

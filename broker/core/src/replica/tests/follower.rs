@@ -91,6 +91,7 @@ impl Bench {
     pub(super) fn lead_with(&mut self, epoch: u32, in_sync: &[Peer], followers: &[Peer]) {
         self.partition_epoch += 1;
         self.finish(Input::Lead {
+            unclean: None,
             successors: Some(in_sync.iter().map(|peer| peer.broker).collect()),
             epoch: LeaderEpoch(epoch),
             partition_epoch: self.partition_epoch,

@@ -284,6 +284,7 @@ fn a_replica_that_has_not_heard_of_a_head_yet_leaves_what_is_in_the_tier_alone()
     };
     bench.replica = Replica::new(replica.local.log, off);
     bench.turn([Input::Lead {
+        unclean: None,
         successors: None,
         epoch: LeaderEpoch(2),
         partition_epoch: 0,
@@ -314,6 +315,54 @@ fn a_leader_that_has_lost_records_of_the_tier_goes_on_behind_them() {
     let view = bench.replica.tier_view();
     assert_eq!((view.log_start, view.local_start), (segment(0), segment(9)));
     assert_eq!(view.leader_epoch, Some(LeaderEpoch(1)));
+}
+
+/// A replica with four segments of epoch 1, of which it knows `committed` to be committed, wins an unclean election.
+/// The tier holds two segments. Returns its local start and log end once it serves.
+fn after_unclean_election(committed: u64, tier_epoch: u32, waits: bool) -> (Offset, Offset) {
+    let Bench { disk, replica, .. } = filled(tiered(), 4);
+    let (end, epoch) = (segment(committed), LeaderEpoch(1));
+    let mark = headwater_log::CommitMark { end, epoch };
+    replica.log().write_commit_mark(mark).unwrap();
+    drop(replica);
+    let mut bench = Bench::open(disk, tiered());
+    let (loss_epoch, tier_epoch) = (LeaderEpoch(5), LeaderEpoch(tier_epoch));
+    bench.turn([head(2)]);
+    if waits {
+        bench.turn([Input::Follow {
+            epoch: loss_epoch,
+            loss_epoch,
+            is_leaving: false,
+        }]);
+    }
+    bench.turn([Input::Lead {
+        successors: Some(Vec::new()),
+        unclean: Some(crate::replica::UncleanElection {
+            loss_epoch,
+            tier_epoch,
+        }),
+        epoch: LeaderEpoch(6),
+        partition_epoch: 1,
+        in_sync: Vec::new(),
+        followers: Vec::new(),
+    }]);
+    bench.replica.truncate().unwrap();
+    bench.turn([Input::Tick]);
+    let view = bench.replica.tier_view();
+    assert_eq!(view.leader_epoch, Some(LeaderEpoch(6)));
+    (view.local_start, view.end)
+}
+
+#[test]
+fn an_unclean_leader_discards_only_a_tail_that_a_later_leader_may_have_replaced_in_the_tier() {
+    for waits in [false, true] {
+        let replaced = after_unclean_election(1, 2, waits);
+        assert_eq!(replaced, (segment(2), segment(2)));
+        for (committed, tier_epoch) in [(2, 2), (1, 1)] {
+            let (_, end) = after_unclean_election(committed, tier_epoch, waits);
+            assert!(end >= segment(4), "{committed} {tier_epoch}");
+        }
+    }
 }
 
 #[test]

@@ -16,6 +16,7 @@ impl Bench {
     /// Leads with another replica: nothing is committed that it does not report.
     fn lead(&self, epoch: u32) {
         let lead = Role::Lead {
+            unclean: None,
             successors: None,
             epoch: LeaderEpoch(epoch),
             partition_epoch: epoch,

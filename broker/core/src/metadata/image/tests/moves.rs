@@ -185,6 +185,50 @@ fn a_broker_leads_with_loss_where_nobody_leads() {
 }
 
 #[test]
+fn naming_the_leader_gives_up_eligible_replicas_before_it_records_a_loss() {
+    let mut image = four();
+    fence(&mut image, 2);
+    fence(&mut image, 3);
+    let (partition, broker) = (FIRST, BrokerId(1));
+    assert!(!image.partition(FIRST).unwrap().eligible.is_empty());
+    for is_lost in [false, true] {
+        image
+            .apply(&Command::LeadWithLoss { partition, broker })
+            .unwrap();
+        let partition = image.partition(FIRST).unwrap();
+        assert_eq!(partition.eligible, []);
+        assert_eq!(partition.loss_epoch == partition.leader_epoch, is_lost);
+    }
+}
+
+#[test]
+fn a_lower_replication_factor_keeps_the_target_that_is_up() {
+    let mut image = cluster(4);
+    let mut topic = create("orders", 1, 1);
+    topic.replication_factor = Some(2);
+    image.apply(&Command::CreateTopic(topic)).unwrap();
+    move_to(&mut image, &[3, 4]);
+    fence(&mut image, 3);
+    let lower = update(&image, "orders", |it| it.replication_factor = Some(1));
+    image.apply(&lower).unwrap();
+    assert_eq!(replicas(&image).1, [4]);
+}
+
+#[test]
+fn settings_change_while_fewer_brokers_stay_than_the_topic_has_replicas() {
+    let mut image = cluster(3);
+    create_topic(&mut image, "orders", 1, 1);
+    set_duty(&mut image, 3, Duty::Leaving);
+    let edit = update(&image, "orders", |it| it.config.segment_ms = Some(60_000));
+    image.apply(&edit).unwrap();
+    let grow = update(&image, "orders", |it| it.partitions = Some(2));
+    assert!(matches!(
+        image.apply(&grow),
+        Err(Refused::NotEnoughBrokers { .. })
+    ));
+}
+
+#[test]
 fn the_replacement_of_a_lost_disk_begins_empty_where_loss_is_accepted() {
     let mut image = cluster(2);
     let mut topic = create("orders", 1, 1);
