@@ -5638,8 +5638,8 @@ pub struct TopicConfig {
 /// Creates a topic.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateTopicRequest {
-    /// `name` and `partitions` are required; `topic_id` and other fields set by the cluster must be
-    /// absent.
+    /// `name` is required, and `partitions` 0 selects the default. `topic_id` and other fields set by
+    /// the cluster must be absent.
     #[prost(message, optional, tag = "1")]
     pub topic: ::core::option::Option<Topic>,
     /// Check everything, create nothing.

@@ -102,10 +102,10 @@ impl Bucket {
 }
 
 fn collect(dir: &Path, prefix: &str, objects: &mut BTreeMap<String, Vec<u8>>) {
-    for entry in std::fs::read_dir(dir).unwrap() {
-        let entry = entry.unwrap();
+    // A broker may delete objects and their directories meanwhile.
+    for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {
         let name = entry.file_name().into_string().unwrap();
-        if entry.file_type().unwrap().is_dir() {
+        if entry.path().is_dir() {
             collect(&entry.path(), &format!("{prefix}{name}/"), objects);
         } else if let Ok(bytes) = std::fs::read(entry.path()) {
             objects.insert(format!("{prefix}{name}"), bytes);
