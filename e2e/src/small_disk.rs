@@ -10,7 +10,7 @@ impl SmallDisk {
     /// Bytes of a segment in [`SmallDisk::settings`].
     pub const SEGMENT_BYTES: u64 = 1 << 20;
 
-    /// Mounts one, which only root may; see [`crate::is_root`].
+    /// Mounts one, which only root may; see [`crate::require_root`].
     pub fn mount() -> SmallDisk {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let mut mount = Command::new("mount");

@@ -113,7 +113,14 @@ pub(super) async fn values(brokers: &mut [Harness], topic: &str, partitions: i32
         let metadata = metadata.await.unwrap().into_inner().metadata.unwrap();
         let leader = metadata.topics[0].partitions[partition as usize].leader as u32;
         let leader = brokers.iter_mut().find(|broker| own(broker).0 == leader);
-        values.extend(leader.unwrap().values(topic, partition).await);
+        let leader = leader.unwrap();
+        // A new leader reports an error until its followers have confirmed its log.
+        let serves = async || {
+            let data = leader.fetch(topic, partition, earliest()).await.unwrap();
+            data.error.map_or(Ok(()), |error| Err(format!("{error:?}")))
+        };
+        Wait::seconds(30).until("the leader serves", serves).await;
+        values.extend(leader.values(topic, partition).await);
     }
     values.sort();
     values

@@ -22,7 +22,7 @@ const GROUPS: usize = 6;
 const TIMEOUT: Duration = Duration::from_secs(40);
 
 /// Relays from a port of 127.0.0.2 to `target`. While `is_open` is false, connections stay silent.
-async fn relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
+pub(crate) async fn relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
     let listener = TcpListener::bind(("127.0.0.2", port)).await.unwrap();
     tokio::spawn(async move {
         while let Ok((mut near, _)) = listener.accept().await {

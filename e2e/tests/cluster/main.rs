@@ -7,6 +7,7 @@
 mod admin;
 mod checker;
 mod fault;
+mod findings;
 mod fixture;
 mod foreign;
 mod forwarding;
@@ -18,6 +19,7 @@ mod moves;
 mod no_loss;
 mod quorum;
 mod recovery;
+mod refusals;
 mod replicas;
 mod reports;
 mod stage;
@@ -25,6 +27,7 @@ mod tier_owners;
 mod topic_defaults;
 mod unclean;
 mod upgrade;
+mod voters;
 
 use std::time::{Duration, Instant};
 
