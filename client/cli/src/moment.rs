@@ -136,9 +136,13 @@ fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
     };
     let civil = pieces.date().to_datetime(time);
     let written = pieces.to_numeric_offset();
+    // `Z` and `-00:00` state the instant, and nothing about the zone's offset.
+    let is_instant = pieces.offset().is_some_and(|offset| match offset {
+        PiecesOffset::Numeric(number) => number.is_negative() && number.offset().seconds() == 0,
+        _ => true,
+    });
     let offset = match zone.to_ambiguous_timestamp(civil).offset() {
-        // `Z` states the instant, and nothing about the zone's offset.
-        _ if matches!(pieces.offset(), Some(PiecesOffset::Zulu)) => jiff::tz::Offset::UTC,
+        _ if is_instant => jiff::tz::Offset::UTC,
         AmbiguousOffset::Unambiguous { offset } if written.is_none_or(|it| it == offset) => offset,
         AmbiguousOffset::Unambiguous { offset } => {
             return Err(format!(
@@ -256,7 +260,7 @@ mod tests {
 
     #[test]
     fn an_offset_selects_one_of_two_repeated_times() {
-        for (offset, utc) in [("-04:00", "05:30"), ("-05", "06:30")] {
+        for (offset, utc) in [("-04:00", "05:30"), ("-05", "06:30"), ("-00:00", "01:30")] {
             assert_eq!(
                 parse(&format!("2013-11-03T01:30{offset}[America/New_York]")),
                 parse(&format!("2013-11-03T{utc}Z"))

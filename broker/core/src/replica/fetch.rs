@@ -109,7 +109,7 @@ pub struct Diverged {
     /// The largest epoch in the leader's log at or below [`Fetch::last_epoch`]; `None` if all there are
     /// later.
     pub epoch: Option<LeaderEpoch>,
-    /// Where that epoch ends there, or where copies of the leader's log begin. Without an epoch the
+    /// That epoch's end offset on the leader, or the first offset that can be copied from it. Without an epoch the
     /// follower drops its log and begins anew there.
     pub end: Offset,
     /// The leader's log start, if copies begin later: what lies between the two is in the tier.

@@ -85,7 +85,7 @@ impl LocalBroker {
         advertised(self.running.client_address())
     }
 
-    /// Where Kafka clients connect.
+    /// The address for Kafka clients.
     pub(super) fn kafka_endpoint(&self) -> Option<String> {
         let address = self.running.kafka_address();
         address.map(advertised)

@@ -85,14 +85,20 @@ async fn exchange(mut stream: UnixStream, broker: u16) -> io::Result<Response> {
 }
 
 /// A name in Linux's abstract namespace. Unlike a socket file, it disappears with its process and works for a
-/// directory with a path of any length.
-fn socket_name(dir: &Path) -> io::Result<String> {
+/// directory with a path of any length. Other systems get a file.
+fn socket_name(dir: &Path) -> io::Result<PathBuf> {
     let metadata = dir.metadata()?;
-    Ok(format!(
-        "\0headwater-cluster-{}-{}",
-        metadata.dev(),
-        metadata.ino()
-    ))
+    let name = format!("headwater-cluster-{}-{}", metadata.dev(), metadata.ino());
+    if cfg!(target_os = "linux") {
+        return Ok(format!("\0{name}").into());
+    }
+    let path = std::env::temp_dir().join(name);
+    let connected = std::os::unix::net::UnixStream::connect(&path);
+    // A file that nobody listens on is left from an earlier cluster.
+    if connected.is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused) {
+        std::fs::remove_file(&path)?;
+    }
+    Ok(path)
 }
 
 /// The listening side, in `cluster start`.

@@ -41,8 +41,8 @@ Each broker is a process, with a directory, a log and a configuration file in th
 Ctrl-C stops all brokers. `headwater cluster restart N` restarts one, also after it was killed.
 
 The same command on the same directory brings the cluster back with its data and its ports; address
-flags then apply to that run only. With a higher --brokers more of them join. Remove the directory
-to start afresh.")]
+flags then apply to that run only. With a higher --brokers more of them join, and keep the ports
+that they get. Remove the directory to start afresh.")]
 #[command(mut_arg("data_dir", |arg| arg.default_value(DATA_DIR_DEFAULT)))]
 pub(crate) struct StartArgs {
     /// Number of brokers [default: as in the data directory, or 3]

@@ -20,6 +20,8 @@ const MEMORY_BYTES_MIN: u64 = 256 << 20;
 pub(super) struct Processes {
     running: Vec<Process>,
     ends: JoinSet<(u32, io::Result<ExitStatus>)>,
+    /// Looked up at the first start: after a rebuild, the system names the deleted file.
+    program: Option<PathBuf>,
 }
 
 struct Process {
@@ -49,7 +51,8 @@ impl Processes {
         let machine = Machine::this();
         let machine = machine.map_err(|error| failed(io::Error::other(error)))?;
         let memory_bytes = machine.memory.bytes / places.ways.len() as u64;
-        let mut command = Command::new(std::env::current_exe().map_err(failed)?);
+        let program = self.program.clone().map_or_else(std::env::current_exe, Ok);
+        let mut command = Command::new(self.program.insert(program.map_err(failed)?));
         command
             .args(["cluster", "run-broker", "--config", &way.config()])
             .arg("--set")
