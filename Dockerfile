@@ -16,5 +16,5 @@ LABEL org.opencontainers.image.title="headwater" \
 COPY --from=build /image/ /
 ENV PATH=/usr/bin
 USER 65532:65532
-EXPOSE 7650 7651 7680
+EXPOSE 7650 7651 7680 9092
 ENTRYPOINT ["/usr/bin/headwater-broker"]

@@ -6,7 +6,7 @@ on:
   workflow_dispatch:
     inputs:
       proofs:
-        description: Proof names, separated by spaces. Empty runs all but those for Kubernetes.
+        description: Proof names, separated by spaces. Empty runs all that a hosted runner can.
         type: string
 
 permissions:
@@ -23,18 +23,13 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/tools
-      - name: Install the test tools
-        run: |
-          .ci/run tools
-          cache=~/.cache/headwater-ci
-          printf '%s\n' "$cache"/{bin,*/bin,npm/node_modules/.bin,versitygw-*} >>"$GITHUB_PATH"
-      # The Kubernetes proofs need volumes without node affinity, which kind does not provide.
+      # A runner lacks HEADWATER_FLIGHTS, and kind has no volumes without node affinity.
       - name: cargo xtask prove
         env:
           PROOFS: ${{ inputs.proofs }}
         run: |
           read -ra proofs <<<"$PROOFS"
           if [ "${#proofs[@]}" = 0 ]; then
-            mapfile -t proofs < <(cargo xtask prove --help | sed -n '/- kubernetes/d; s/^ *- \([a-z0-9-]*\):.*/\1/p')
+            mapfile -t proofs < <(cargo xtask prove --list | grep -vxE 'single-broker|tier|kubernetes')
           fi
-          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask prove -- "${proofs[@]}"
+          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run prove -- "${proofs[@]}"

@@ -28,6 +28,7 @@ pub mod metrics;
 pub mod net;
 pub mod partition;
 pub mod peers;
+pub mod program;
 pub mod recover;
 pub mod replication;
 pub mod restore;

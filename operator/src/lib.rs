@@ -19,6 +19,7 @@ mod follow;
 pub mod http;
 pub mod lease;
 pub mod metrics;
+pub mod program;
 pub mod topic;
 
 use std::ops::ControlFlow;

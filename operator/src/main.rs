@@ -1,54 +1,5 @@
-//! `headwater-operator`: arguments, signals, exit codes. The operator is in the library.
+//! `headwater-operator` as a program of its own. Releases ship a link to `headwater` under this name.
 
-use std::io::Write as _;
-use std::process::ExitCode;
-
-use clap::Parser as _;
-use headwater_operator::args::{Args, Command, LogFormat};
-use tokio::signal::unix::{SignalKind, signal};
-
-fn main() -> ExitCode {
-    let args = Args::parse();
-    match run(args) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            // If standard error is gone there is nobody left to tell.
-            let _ = writeln!(std::io::stderr(), "headwater-operator: {error:#}");
-            ExitCode::FAILURE
-        }
-    }
-}
-
-fn run(args: Args) -> anyhow::Result<()> {
-    let filter = tracing_subscriber::EnvFilter::try_new(&args.log_level)?;
-    let lines = tracing_subscriber::fmt()
-        .with_env_filter(filter)
-        .with_writer(std::io::stderr);
-    match args.log_format {
-        LogFormat::Text => lines.init(),
-        LogFormat::Json => lines.json().init(),
-    }
-    // One provider for everything that speaks TLS; a second one would make rustls choose by panic.
-    drop(rustls::crypto::ring::default_provider().install_default());
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()?;
-    runtime.block_on(async {
-        match args.command {
-            Some(Command::ReleaseFinalizers) => headwater_operator::release_finalizers(&args).await,
-            None => headwater_operator::run(args, Box::pin(stop_signal()?)).await,
-        }
-    })
-}
-
-fn stop_signal() -> std::io::Result<impl Future<Output = ()>> {
-    let mut terminate = signal(SignalKind::terminate())?;
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    Ok(async move {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-        tracing::info!("stopping");
-    })
+fn main() -> std::process::ExitCode {
+    headwater_operator::program::main()
 }

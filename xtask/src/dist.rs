@@ -1,6 +1,6 @@
 //! Headwater for machines without Kubernetes and without a checkout: a tarball and a Debian package, `cargo xtask dist`.
 //!
-//! Both hold one tree: the static programs, their manual pages and completions, a systemd unit and its configuration.
+//! Both hold one tree: the static binary and its links, manual pages and completions, a systemd unit and its configuration.
 
 mod debian;
 
@@ -13,10 +13,8 @@ use clap::Args;
 use flate2::{Compression, GzBuilder};
 
 use crate::image::sha256;
-use crate::programs::{self, Build, Profile, megabytes, programs};
+use crate::programs::{self, Build, Profile, megabytes};
 use crate::tree::{self, File, Tree};
-
-const PROGRAMS: [&str; 2] = ["headwater", "headwater-broker"];
 
 /// Shells, and where they look for the completions of a package.
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -29,7 +27,7 @@ const COMPLETIONS: [(&str, &str); 3] = [
 #[derive(Args)]
 pub(crate) struct Dist {
     /// The folder that they go to [default: dist in cargo's target directory]
-    #[arg(long)]
+    #[arg(long, value_parser = |path: &str| headwater_settings::expand_home(path))]
     output: Option<PathBuf>,
     /// Packs the programs as `cargo xtask image` builds them: brokers need more CPU, the build far less time.
     #[arg(long)]
@@ -43,7 +41,7 @@ pub(crate) fn run(arguments: &Dist, repository: &Path) -> Result<()> {
         true => Profile::Release,
         false => Profile::Dist,
     };
-    let tree = tree(programs(&PROGRAMS, Build::Anew(profile), &workspace)?)?;
+    let tree = tree(programs::binary(Build::Anew(profile), &workspace)?)?;
     let created = programs::created()?;
     let version = programs::version(&workspace)?;
     let architecture = std::env::consts::ARCH;
@@ -76,12 +74,9 @@ pub(crate) fn run(arguments: &Dist, repository: &Path) -> Result<()> {
 }
 
 /// Everything that is installed. The programs write their own manual pages and completions.
-fn tree(programs: Vec<(&str, Vec<u8>)>) -> Result<Tree> {
+fn tree(binary: Vec<u8>) -> Result<Tree> {
     let scratch = tempfile::tempdir()?;
-    let mut files = Vec::new();
-    for (name, bytes) in programs {
-        files.push((format!("usr/bin/{name}"), File::regular(0o755, bytes)));
-    }
+    let mut files = programs::files(binary);
     let headwater = scratch.path().join("headwater");
     let (_, program) = &files[0];
     write_program(&headwater, program)?;

@@ -1,6 +1,6 @@
 //! The container image, made without Docker: `cargo xtask image`.
 //!
-//! Three programs, built statically, in one layer that holds nothing else to run: no shell, no
+//! One static binary and its links, in one layer that holds nothing else to run: no shell, no
 //! libraries. The result is a docker-archive of one platform, the form that `docker load`,
 //! `kind load image-archive` and `ctr images import` all take. The same programs give the same
 //! bytes, whatever the day and the user.
@@ -17,11 +17,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 
-use crate::programs::{self, Build, Profile, megabytes, programs};
+use crate::programs::{self, Build, Profile, megabytes};
 use crate::tree;
-
-/// What the image has to run.
-const PROGRAMS: [&str; 3] = ["headwater-broker", "headwater", "headwater-operator"];
 
 /// Name in a registry. Container runtimes read it as `docker.io/headwater/headwater`.
 const REPOSITORY: &str = "headwater/headwater";
@@ -31,13 +28,13 @@ const CONTENT_TAG_DIGITS: usize = 12;
 
 /// A limit on growth by accident, such as programs that were not stripped. Every node of a
 /// cluster pulls the image, and a broker's restart on a new node waits for it.
-const ARCHIVE_BYTES_MAX: usize = 105_000_000;
+const ARCHIVE_BYTES_MAX: usize = 65_000_000;
 
 /// Builds the image.
 #[derive(Args)]
 pub(crate) struct Image {
     /// Where the archive goes [default: headwater-image.tar in cargo's target directory]
-    #[arg(long)]
+    #[arg(long, value_parser = |path: &str| headwater_settings::expand_home(path))]
     output: Option<PathBuf>,
     /// Packs the programs of an earlier build.
     #[arg(long)]
@@ -58,10 +55,10 @@ pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
         true => Build::Earlier(profile),
         false => Build::Anew(profile),
     };
-    let programs = programs(&PROGRAMS, build, &workspace)?;
+    let binary = programs::binary(build, &workspace)?;
     let created = programs::created()?;
     let version = programs::version(&workspace)?;
-    let mut files = layout::files(programs);
+    let mut files = layout::files(binary);
     crate::licenses::install(&mut files)?;
     let image = archive::Image {
         architecture: archive::architecture(std::env::consts::ARCH)?,

@@ -5,6 +5,7 @@
     reason = "a command-line tool talks on the terminal"
 )]
 
+mod check;
 mod dist;
 mod image;
 mod instructions;
@@ -30,6 +31,8 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Chore {
+    /// Checks format, repository rules, generated files and lints, then runs the tests. Needs only the Rust toolchain.
+    Check,
     /// Makes the committed Rust code and descriptors from the .proto files.
     Codegen,
     /// Regenerates the references, the benchmark tables and the expected help texts.
@@ -52,12 +55,13 @@ enum Chore {
     Image(image::Image),
     /// Packs a tarball and a Debian package, for machines without Kubernetes.
     Dist(dist::Dist),
-    /// Runs the proofs that take too long for every change: before a release.
+    /// Runs the proofs that take too long for every change, and ends with a table.
     Prove(prove::Prove),
 }
 
 fn main() -> Result<()> {
     match Arguments::parse().command {
+        Chore::Check => check::run(),
         Chore::Codegen => start(&["--package=headwater-codegen"], &[]),
         Chore::Docs => docs(),
         Chore::Floor { arguments } => {
@@ -76,9 +80,7 @@ fn docs() -> Result<()> {
     let mut command = cargo();
     command.args(["test", "--workspace", "--lib", "--bins", "--test=cli"]);
     command.args(["--", "the_documentation_", "golden::"]);
-    let status = command.env("HEADWATER_BLESS", "1").status()?;
-    ensure!(status.success(), "{command:?} has failed");
-    Ok(())
+    execute(command.env("HEADWATER_BLESS", "1"))
 }
 
 /// Runs a program that is apart from this one because of the libraries that it needs: `cargo xtask image` does not wait
@@ -86,8 +88,15 @@ fn docs() -> Result<()> {
 fn start(package: &[&str], arguments: &[String]) -> Result<()> {
     let mut command = cargo();
     command.args(["run", "--quiet", "--locked"]).args(package);
-    let status = command.arg("--").args(arguments).status()?;
-    ensure!(status.success(), "{command:?} has failed");
+    execute(command.arg("--").args(arguments))
+}
+
+fn execute(command: &mut Command) -> Result<()> {
+    let status = command.status();
+    let status = status.with_context(|| format!("cannot start {:?}", command.get_program()))?;
+    let words = std::iter::once(command.get_program()).chain(command.get_args());
+    let words: Vec<_> = words.map(|word| word.to_string_lossy()).collect();
+    ensure!(status.success(), "`{}` failed: {status}", words.join(" "));
     Ok(())
 }
 

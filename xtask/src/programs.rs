@@ -1,10 +1,16 @@
-//! The programs that are released: built as static ones, and stripped.
+//! The binary that is released: static, stripped, and linked under the names of the other programs.
 
 use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use cargo_metadata::{Metadata, MetadataCommand};
+
+use crate::tree::File;
+
+const BINARY: &str = "headwater";
+/// The binary runs these programs when it is called by their names.
+const LINKS: [&str; 2] = ["headwater-broker", "headwater-operator"];
 
 /// Packages that are built together. Those behind the programs' own are the end-to-end tests, which then find all
 /// libraries built: with other packages come other features, and with those another build.
@@ -44,54 +50,66 @@ impl Profile {
     }
 }
 
-/// The named programs, static and stripped.
-pub(crate) fn programs<'a>(
-    names: &[&'a str],
-    build: Build,
-    workspace: &Metadata,
-) -> Result<Vec<(&'a str, Vec<u8>)>> {
-    // Programs are built for the architecture that builds them.
-    let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
+/// The binary, static and stripped.
+pub(crate) fn binary(build: Build, workspace: &Metadata) -> Result<Vec<u8>> {
     let profile = match build {
         Build::Earlier(profile) => profile,
         Build::Anew(profile) => {
-            run_cargo(names, &target, profile)?;
+            run_cargo(profile)?;
             profile
         }
     };
-    let built = workspace.target_directory.join(target).join(profile.name());
-    let mut programs = Vec::new();
-    for name in names {
-        let bytes = stripped(built.join(name).as_std_path())?;
-        eprintln!("{name}: {}", megabytes(bytes.len()));
-        programs.push((*name, bytes));
-    }
-    Ok(programs)
+    let built = workspace
+        .target_directory
+        .join(target())
+        .join(profile.name());
+    let bytes = stripped(built.join(BINARY).as_std_path())?;
+    eprintln!("{BINARY}: {}", megabytes(bytes.len()));
+    Ok(bytes)
 }
 
-fn run_cargo(names: &[&str], target: &str, profile: Profile) -> Result<()> {
+/// The binary and its links, by path.
+pub(crate) fn files(binary: Vec<u8>) -> Vec<(String, File)> {
+    let links = LINKS.map(|name| (name, File::link(BINARY)));
+    std::iter::once((BINARY, File::regular(0o755, binary)))
+        .chain(links)
+        .map(|(name, file)| (format!("usr/bin/{name}"), file))
+        .collect()
+}
+
+/// Programs are built for the architecture that builds them.
+pub(crate) fn target() -> String {
+    format!("{}-unknown-linux-gnu", std::env::consts::ARCH)
+}
+
+/// Cargo, set to link statically on Linux. The image, the packages and the proofs share that one build.
+pub(crate) fn static_cargo() -> Command {
+    let mut command = crate::cargo();
+    if cfg!(target_os = "linux") {
+        let flags = format!("CARGO_TARGET_{}_RUSTFLAGS", target().replace('-', "_"));
+        command
+            // With a target named, even the machine's own, the flags spare procedural macros, which
+            // the compiler has to load and which cannot be static.
+            .env("CARGO_BUILD_TARGET", target())
+            .env(flags.to_uppercase(), "-C target-feature=+crt-static")
+            // These would win over the flags of a target.
+            .env_remove("RUSTFLAGS")
+            .env_remove("CARGO_ENCODED_RUSTFLAGS");
+    }
+    command
+}
+
+fn run_cargo(profile: Profile) -> Result<()> {
     ensure!(
         cfg!(target_os = "linux"),
         "static programs are linked on Linux only; elsewhere `docker build --tag headwater/headwater .` makes the image"
     );
-    let flags = format!(
-        "CARGO_TARGET_{}_RUSTFLAGS",
-        target.to_uppercase().replace('-', "_")
-    );
-    let mut command = crate::cargo();
+    let mut command = static_cargo();
     command
         .args(["build", "--profile", profile.name(), "--locked"])
-        // With a target named, even the machine's own, the flags spare procedural macros, which
-        // the compiler has to load and which cannot be static.
-        .args(["--target", target])
-        .env(flags, "-C target-feature=+crt-static")
-        // These would win over the flags of a target.
-        .env_remove("RUSTFLAGS")
-        .env_remove("CARGO_ENCODED_RUSTFLAGS")
         .args(PACKAGES.map(|package| format!("--package={package}")))
-        .args(names.iter().map(|name| format!("--bin={name}")));
-    ensure!(command.status()?.success(), "{command:?} has failed");
-    Ok(())
+        .args(["--bin", BINARY]);
+    crate::execute(&mut command)
 }
 
 /// What cargo knows of the repository.

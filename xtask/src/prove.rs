@@ -1,196 +1,118 @@
-//! Proofs that take too long for every change: `cargo xtask prove`, before a release.
+//! `cargo xtask prove`: the proofs that take too long for every change.
 
-use std::path::PathBuf;
-use std::process::Command;
-use std::time::Instant;
+mod changed;
+mod commands;
+mod proof;
+mod released;
 
-use anyhow::{Context as _, Result, ensure};
-use clap::{Args, ValueEnum};
+use std::time::{Duration, Instant};
 
-use crate::programs::{self, PACKAGES};
+use anyhow::{Result, ensure};
+use clap::{Args, ValueEnum as _};
 
-/// The last release. Its clusters must upgrade one broker at a time.
-const RELEASED_COMMIT: &str = "cef6a7d";
-const RELEASED_VARIABLE: &str = "HEADWATER_RELEASED";
+use self::proof::Proof;
 
 /// Runs the named proofs, or all of them.
 #[derive(Args)]
+#[command(args_override_self = true)]
 pub(crate) struct Prove {
     /// The proofs to run [default: all].
     proofs: Vec<Proof>,
+    /// Adds the proofs for the directories changed since this commit, uncommitted changes included.
+    #[arg(long, value_name = "REV")]
+    changed: Option<String>,
+    /// Prints the selected proofs and runs none.
+    #[arg(long)]
+    list: bool,
     /// Seeds of each simulation.
     #[arg(long, default_value_t = 5000)]
     seeds: u64,
 }
 
-#[derive(Clone, Copy, ValueEnum)]
-enum Proof {
-    /// Simulates tiered storage.
-    TierSimulation,
-    /// Simulates consumer groups.
-    GroupSimulation,
-    /// Simulates clusters of three to five brokers.
-    ClusterSimulation,
-    /// Recovers from every crash image instead of a sample.
-    CrashImages,
-    /// Kills one broker 100 times under load.
-    BrokerKills,
-    /// Stops the object store for three minutes under load. Needs versitygw.
-    StoreOutage,
-    /// Puts three brokers through 50 faults and a rolling restart under load.
-    ClusterFaults,
-    /// Runs 200 random admin operations with and without a tier, and reads all records after each.
-    AdminOperations,
-    /// Upgrades three brokers of the last release one at a time. Builds that release, unless HEADWATER_RELEASED names
-    /// a directory with its programs.
-    Upgrade,
-    /// Runs all Kafka clients against three brokers, with each value of listen.kafka_brokers.
-    KafkaClients,
-    /// Runs Kafka's tools, Connect, Streams and MirrorMaker 2.
-    KafkaEcosystem,
-    /// Compares what the Kafka clients get from Headwater and from Apache Kafka.
-    KafkaDifferences,
-    /// Runs the test suites of franz-go and librdkafka.
-    KafkaSuites,
-    /// Measures CPU and memory beside Apache Kafka, with Kafka's performance tools.
-    KafkaCost,
-    /// Stops the operator after each of its calls to a scripted API server.
-    OperatorCrashes,
-    /// Runs growth, upgrades, placement, lost nodes, rejected edits, an API outage and 1,000 Topics on the Kubernetes of KUBECONFIG. Needs `cargo xtask image`.
-    Kubernetes,
+struct Outcome {
+    proof: Proof,
+    duration: Duration,
+    result: Result<()>,
 }
 
-/// Stops at the first proof that fails.
+/// Runs all selected proofs, even after one has failed.
 pub(crate) fn run(arguments: &Prove) -> Result<()> {
-    let proofs = match &arguments.proofs[..] {
-        [] => Proof::value_variants(),
-        named => named,
+    let proofs = select(arguments)?;
+    if arguments.list {
+        proofs.iter().for_each(|proof| println!("{proof}"));
+        return Ok(());
+    }
+    let outcomes = run_all(&proofs, |proof| commands::prove(proof, arguments.seeds));
+    print!("{}", table(&outcomes));
+    ensure!(
+        outcomes.iter().all(|it| it.result.is_ok()),
+        "a proof failed"
+    );
+    Ok(())
+}
+
+fn select(arguments: &Prove) -> Result<Vec<Proof>> {
+    let paths = arguments.changed.as_deref().map(changed::paths);
+    let paths = paths.transpose()?;
+    let is_selected = |proof: &Proof| {
+        let is_implied = match &paths {
+            Some(paths) => changed::affects(paths, *proof),
+            None => arguments.proofs.is_empty(),
+        };
+        is_implied || arguments.proofs.contains(proof)
     };
-    for proof in proofs {
-        let value = proof.to_possible_value().expect("no proof is hidden");
-        let (name, start) = (value.get_name(), Instant::now());
-        eprintln!("=== {name}");
-        prove(*proof, arguments.seeds).with_context(|| format!("proof {name} failed"))?;
-        eprintln!("=== {name}: passed in {} s", start.elapsed().as_secs());
-    }
-    Ok(())
+    let all = Proof::value_variants().iter().copied();
+    Ok(all.filter(is_selected).collect())
 }
 
-fn prove(proof: Proof, seeds: u64) -> Result<()> {
-    match proof {
-        Proof::TierSimulation => execute(&mut simulator(seeds)),
-        Proof::GroupSimulation => execute(simulator(seeds).arg("--groups")),
-        Proof::ClusterSimulation => execute(simulator(seeds).arg("--cluster")),
-        Proof::CrashImages => {
-            execute(cargo("test").args(["-p", "headwater-log", "-p", "headwater-core"]))
+fn run_all(proofs: &[Proof], prove: impl Fn(Proof) -> Result<()>) -> Vec<Outcome> {
+    let run = |&proof: &Proof| {
+        eprintln!("=== {proof}");
+        let start = Instant::now();
+        let result = prove(proof);
+        Outcome {
+            proof,
+            duration: start.elapsed(),
+            result,
         }
-        Proof::BrokerKills => execute(&mut e2e("kill", 2)),
-        Proof::StoreOutage => execute(e2e("tier", 1).arg("outage::")),
-        Proof::ClusterFaults => {
-            let tests = ["three_brokers", "rolling_restart"];
-            execute(e2e("cluster", 1).args(tests).env("HEADWATER_FAULTS", "50"))
-        }
-        Proof::AdminOperations => execute(
-            e2e("cluster", 1)
-                .arg("admin::random_operations")
-                .env("HEADWATER_OPERATIONS", "200"),
-        ),
-        Proof::Upgrade => execute(
-            e2e("cluster", 1)
-                .arg("upgrade::")
-                .env(RELEASED_VARIABLE, released_programs()?),
-        ),
-        Proof::KafkaClients => {
-            script("clients/kafka/install")?;
-            for brokers in ["all", "one"] {
-                execute(e2e("kafka", 4).env("HEADWATER_KAFKA_BROKERS", brokers))?;
-            }
+    };
+    proofs.iter().map(run).collect()
+}
+
+fn table(outcomes: &[Outcome]) -> String {
+    let mut table = format!("\n{:<20} {:>7}  RESULT\n", "PROOF", "SECONDS");
+    for outcome in outcomes {
+        let result = match &outcome.result {
+            Ok(()) => "passed".to_owned(),
+            Err(error) => format!("FAILED: {error:#}"),
+        };
+        let (name, seconds) = (outcome.proof.to_string(), outcome.duration.as_secs());
+        table.push_str(&format!("{name:<20} {seconds:>7}  {result}\n"));
+    }
+    let failed = outcomes.iter().filter(|it| it.result.is_err()).count();
+    format!(
+        "{table}{} passed, {failed} failed\n",
+        outcomes.len() - failed
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_stops_no_other_proof_and_shows_in_the_table() {
+        let outcomes = run_all(&[Proof::Tier, Proof::Upgrade], |proof| {
+            ensure!(proof != Proof::Tier, "no store");
             Ok(())
-        }
-        Proof::OperatorCrashes => {
-            execute(cargo("test").args(["-p", "headwater-operator", "--lib", "crashes::"]))
-        }
-        Proof::Kubernetes => execute(e2e("kubernetes", 1).arg("long::")),
-        Proof::KafkaEcosystem => kafka_proofs(&["tools::", "connect::", "streams::", "mirror::"]),
-        Proof::KafkaDifferences => kafka_proofs(&["differences::"]),
-        Proof::KafkaSuites => kafka_proofs(&["suites::"]),
-        Proof::KafkaCost => kafka_proofs(&["cost::"]),
+        });
+        let table = table(&outcomes);
+        let words = table.split_whitespace();
+        let words: Vec<_> = words
+            .filter(|word| !word.contains(char::is_numeric))
+            .collect();
+        let expected = "PROOF SECONDS RESULT tier FAILED: no store upgrade passed passed, failed";
+        assert_eq!(words.join(" "), expected);
+        assert!(table.ends_with("1 passed, 1 failed\n"));
     }
-}
-
-/// The directory with the programs of [`RELEASED_COMMIT`].
-fn released_programs() -> Result<PathBuf> {
-    if let Some(directory) = std::env::var_os(RELEASED_VARIABLE) {
-        return Ok(std::path::absolute(directory)?);
-    }
-    let target = programs::workspace(crate::repository())?.target_directory;
-    let source = target
-        .into_std_path_buf()
-        .join(format!("released-{RELEASED_COMMIT}"));
-    std::fs::create_dir_all(&source)?;
-    let archive = source.join("source.tar");
-    let mut git = Command::new("git");
-    git.current_dir(crate::repository());
-    execute(
-        git.args(["archive", RELEASED_COMMIT, "--output"])
-            .arg(&archive),
-    )?;
-    execute(
-        Command::new("tar")
-            .arg("-xf")
-            .arg(&archive)
-            .current_dir(&source),
-    )?;
-    let mut build = cargo("build");
-    build
-        .args([
-            "--package=headwater-broker",
-            "--package=headwater-cli",
-            "--target-dir=target",
-        ])
-        .env_remove("CARGO_BUILD_TARGET")
-        .current_dir(&source);
-    execute(&mut build)?;
-    Ok(source.join("target/release"))
-}
-
-fn kafka_proofs(tests: &[&str]) -> Result<()> {
-    script("clients/kafka/install")?;
-    script("clients/kafka/install-proofs")?;
-    execute(e2e("kafka_proofs", 1).args(tests))
-}
-
-fn simulator(seeds: u64) -> Command {
-    let mut command = cargo("run");
-    command.args(["-p", "headwater-sim", "--", "--seeds", &seeds.to_string()]);
-    command
-}
-
-/// A test target of `e2e`. Further arguments filter its tests.
-fn e2e(target: &str, threads: usize) -> Command {
-    let mut command = cargo("test");
-    command
-        .args(PACKAGES.map(|package| format!("--package={package}")))
-        .args(["--test", target, "--", "--show-output"])
-        .arg(format!("--test-threads={threads}"))
-        .env("HEADWATER_E2E", "1");
-    command
-}
-
-/// A cargo command on a release build.
-fn cargo(subcommand: &str) -> Command {
-    let mut command = crate::cargo();
-    command
-        .args([subcommand, "--release", "--locked"])
-        .env("HEADWATER_EXHAUSTIVE", "1");
-    command
-}
-
-fn script(path: &str) -> Result<()> {
-    execute(&mut Command::new(crate::repository().join(path)))
-}
-
-fn execute(command: &mut Command) -> Result<()> {
-    ensure!(command.status()?.success(), "{command:?} failed");
-    Ok(())
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use tar::{Builder, EntryType, Header};
 
-/// A file or directory.
+/// A file, directory or symbolic link.
 pub(crate) struct File {
     /// Permissions.
     pub(crate) mode: u32,
@@ -13,6 +13,8 @@ pub(crate) struct File {
     pub(crate) owner: u32,
     /// Content of a file; a directory has none.
     pub(crate) content: Option<Vec<u8>>,
+    /// The target of a symbolic link.
+    link: Option<&'static str>,
 }
 
 /// Files by path, relative to the root. In this order a directory comes before what is in it.
@@ -24,6 +26,7 @@ impl File {
             mode,
             owner,
             content: None,
+            link: None,
         }
     }
 
@@ -32,6 +35,14 @@ impl File {
             mode,
             owner: 0,
             content: Some(content.into()),
+            link: None,
+        }
+    }
+
+    pub(crate) fn link(target: &'static str) -> File {
+        File {
+            link: Some(target),
+            ..File::regular(0o777, [])
         }
     }
 }
@@ -57,6 +68,10 @@ pub(crate) fn append(
         Some(_) => EntryType::Regular,
         None => EntryType::Directory,
     });
+    if let Some(target) = file.link {
+        header.set_entry_type(EntryType::Symlink);
+        header.set_link_name(target)?;
+    }
     let content = file.content.as_deref().unwrap_or_default();
     header.set_size(content.len() as u64);
     header.set_mode(file.mode);

@@ -3,7 +3,7 @@
 //! `args` is what can be said, `commands` is one file per command, `records` turns text into
 //! records and back, `session` knows the flags and the cluster, `kubernetes` has the tunnels. Data
 //! goes to stdout, talk to stderr; `failure` has the exit codes. Under the name `kubectl-headwater`
-//! the program is `headwater k8s`.
+//! the program is `headwater k8s`. As `headwater-broker` and `headwater-operator` it is those programs.
 
 mod args;
 mod commands;
@@ -29,6 +29,7 @@ mod talk;
 mod units;
 mod zone;
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use crate::args::Command;
@@ -36,7 +37,30 @@ use crate::failure::{Exit, Failure, Outcome};
 use crate::session::Session;
 use crate::stop::interrupted;
 
+#[cfg(feature = "embedded")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+type Main = fn() -> ExitCode;
+
+/// The other programs in this binary, by the start of the name that it is called by.
+const PROGRAMS: &[(&str, Main)] = &[
+    #[cfg(feature = "embedded")]
+    ("headwater-broker", headwater_broker::program::main),
+    #[cfg(feature = "operator")]
+    ("headwater-operator", headwater_operator::program::main),
+];
+
 fn main() -> ExitCode {
+    let path = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    match PROGRAMS.iter().find(|(start, _)| name.starts_with(start)) {
+        Some((_, program)) => program(),
+        None => command_line(),
+    }
+}
+
+fn command_line() -> ExitCode {
     let (global, command) = args::parse();
     let session = Session::new(global);
     start_log(session.verbose);

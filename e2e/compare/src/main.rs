@@ -48,10 +48,10 @@ struct Arguments {
     quick: bool,
     /// Folder of the document, in which `benchmarks.md` and `benchmarks/` are written [default: docs, and with --quick
     /// a temporary one]
-    #[arg(long)]
+    #[arg(long, value_parser = |path: &str| headwater_settings::expand_home(path))]
     output: Option<PathBuf>,
     /// The program with the floors: headwater-floor, built for release
-    #[arg(long, required_unless_present = "no_floors")]
+    #[arg(long, required_unless_present = "no_floors", value_parser = |path: &str| headwater_settings::expand_home(path))]
     floors: Option<PathBuf>,
     /// Leave the floors out
     #[arg(long)]

@@ -107,6 +107,11 @@ impl Kubernetes {
 
     async fn take(turns: u32) -> Kubernetes {
         require(&[Tool::Kubectl, Tool::Helm]);
+        // Never the default context, which may be a cluster in use.
+        assert!(
+            settings::set("KUBECONFIG").is_some(),
+            "KUBECONFIG is not set: set it to a disposable cluster, or use `.ci/run prove`"
+        );
         let turn = TURNS.acquire_many(turns).await.expect("it is never closed");
         let _preparing = PREPARING.lock().await;
         // Another test may have installed it already, which is as well.
@@ -114,7 +119,7 @@ impl Kubernetes {
         // A client belongs to the runtime that made it, so each test has its own.
         let client = Client::try_default()
             .await
-            .expect("there is no Kubernetes: set KUBECONFIG, or run `kind create cluster`");
+            .expect("KUBECONFIG names a Kubernetes");
         let kube = Kubernetes {
             client,
             settings: Settings::get(),
@@ -130,6 +135,7 @@ impl Kubernetes {
     async fn prepare(&self) {
         match PREPARED.swap(BEGUN, Ordering::Relaxed) {
             NOT_YET => {
+                self.refuse_foreign_namespace(NAMESPACE).await;
                 self.load_image(&self.settings.archive);
                 self.fresh_namespace().await;
             }

@@ -4,11 +4,15 @@ use std::panic::AssertUnwindSafe;
 
 use futures::FutureExt as _;
 use k8s_openapi::api::core::v1::Namespace;
+use kube::ResourceExt as _;
 use kube::api::PostParams;
 use kube::core::params::DeleteParams;
 use serde_json::json;
 
 use super::Kubernetes;
+
+/// Marks the namespaces that tests may delete.
+const TEST_LABEL: &str = "headwater.dev/e2e";
 
 impl Kubernetes {
     /// Runs a test with a namespace of its own, which enforces restricted Pod Security. However the
@@ -35,13 +39,23 @@ impl Kubernetes {
     pub(super) async fn create_namespace(&self, name: &str) {
         let namespace: Namespace = serde_json::from_value(json!({"metadata": {
             "name": name,
-            "labels": {"pod-security.kubernetes.io/enforce": "restricted"},
+            "labels": {"pod-security.kubernetes.io/enforce": "restricted", TEST_LABEL: "true"},
         }}))
         .expect("it is one");
         let api = self.everywhere::<Namespace>();
         if let Err(error) = api.create(&PostParams::default(), &namespace).await {
             panic!("creating namespace {name}: {error}");
         }
+    }
+
+    /// Panics if the namespace exists and no test has created it.
+    pub(super) async fn refuse_foreign_namespace(&self, name: &str) {
+        let found = self.everywhere::<Namespace>().get_opt(name).await;
+        let found = found.expect("namespaces can be read");
+        assert!(
+            found.is_none_or(|it| it.labels().contains_key(TEST_LABEL)),
+            "the tests would delete the namespace {name}, which they did not create: use another cluster"
+        );
     }
 
     /// Whether there is such a namespace.

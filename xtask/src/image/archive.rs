@@ -129,7 +129,7 @@ mod tests {
     use crate::tree;
 
     fn make(program: &[u8], created: u32) -> Packed {
-        let files = layout::files(vec![("headwater", program.to_vec())]);
+        let files = layout::files(program.to_vec());
         let image = Image {
             architecture: "amd64",
             layer: tree::pack(&files, "", created).unwrap(),

@@ -20,8 +20,8 @@ nonroot:x:65532:
 nobody:x:65534:
 ";
 
-/// All files, with these programs.
-pub(super) fn files(programs: Vec<(&str, Vec<u8>)>) -> Tree {
+/// All files, with this binary.
+pub(super) fn files(binary: Vec<u8>) -> Tree {
     let mut files = Tree::from([
         ("etc".to_owned(), File::directory(0o755, 0)),
         ("etc/group".to_owned(), File::regular(0o644, GROUP)),
@@ -37,9 +37,7 @@ pub(super) fn files(programs: Vec<(&str, Vec<u8>)>) -> Tree {
             File::directory(0o750, NONROOT),
         ),
     ]);
-    for (name, content) in programs {
-        files.insert(format!("usr/bin/{name}"), File::regular(0o755, content));
-    }
+    files.extend(crate::programs::files(binary));
     files
 }
 
@@ -49,7 +47,7 @@ mod tests {
 
     #[test]
     fn every_directory_comes_before_what_is_in_it() {
-        let files = files(vec![("headwater", Vec::new())]);
+        let files = files(Vec::new());
         let mut seen = vec![""];
         for (path, file) in &files {
             let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
@@ -57,6 +55,18 @@ mod tests {
             if file.content.is_none() {
                 seen.push(path);
             }
+        }
+    }
+
+    #[test]
+    fn all_three_names_lead_to_the_binary() {
+        let layer = crate::tree::pack(&files(b"binary".to_vec()), "", 0).unwrap();
+        let root = tempfile::tempdir().unwrap();
+        tar::Archive::new(&*layer).unpack(&root).unwrap();
+        for name in ["headwater", "headwater-broker", "headwater-operator"] {
+            let path = root.path().join("usr/bin").join(name);
+            assert_eq!(path.is_symlink(), name != "headwater");
+            assert_eq!(std::fs::read(path).unwrap(), b"binary");
         }
     }
 

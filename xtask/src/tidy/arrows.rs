@@ -138,11 +138,12 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-cli",
-        // broker: feature `embedded`, for `quickstart`. crds: feature `kubernetes`, for `k8s`.
+        // broker and operator: one binary holds all programs (ADR 19). crds: feature `kubernetes`, for `k8s`.
         ours: &[
             "headwater-broker",
             "headwater-client",
             "headwater-crds",
+            "headwater-operator",
             "headwater-settings",
         ],
         others: AnyBut(WIRE),
@@ -154,7 +155,12 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-compare",
-        ours: &["headwater-client", "headwater-e2e", "headwater-wait"],
+        ours: &[
+            "headwater-client",
+            "headwater-e2e",
+            "headwater-settings",
+            "headwater-wait",
+        ],
         others: AnyBut(WIRE),
     },
     Rule {
@@ -209,7 +215,7 @@ const TABLE: &[Rule] = &[
     // Whoever builds the image waits for this one: nothing large.
     Rule {
         krate: "xtask",
-        ours: &[],
+        ours: &["headwater-settings"],
         others: AnyBut(&["kube", "opendal", "tonic", "tokio"]),
     },
     // Only types, or it could not be built when the generated code is broken.

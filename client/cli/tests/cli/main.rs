@@ -19,6 +19,8 @@ mod local;
 pub mod port;
 #[cfg(feature = "embedded")]
 mod produce;
+#[cfg(all(feature = "embedded", feature = "operator"))]
+mod program_names;
 #[cfg(feature = "kubernetes")]
 mod report;
 #[cfg(feature = "embedded")]

@@ -1,0 +1,181 @@
+//! The commands of each proof.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, Result, ensure};
+
+use super::proof::Proof;
+use super::released;
+use crate::execute;
+use crate::programs::{PACKAGES, static_cargo};
+
+/// The test targets of [`Proof::SingleBroker`].
+pub(super) const SINGLE_BROKER: [&str; 7] = [
+    "e2e/tests/disk_full.rs",
+    "e2e/tests/flights.rs",
+    "e2e/tests/groups.rs",
+    "e2e/tests/growth.rs",
+    "e2e/tests/grpcurl.rs",
+    "e2e/tests/idle_connections.rs",
+    "e2e/tests/python.rs",
+];
+
+/// Makes tests run at full length.
+const EXHAUSTIVE: &str = "HEADWATER_EXHAUSTIVE";
+
+pub(super) fn prove(proof: Proof, seeds: u64) -> Result<()> {
+    let path = install(tools(proof))?;
+    for mut command in commands(proof, seeds)? {
+        execute(command.env("PATH", &path))?;
+    }
+    Ok(())
+}
+
+/// Arguments of `.ci/install`.
+fn tools(proof: Proof) -> &'static str {
+    match proof {
+        Proof::Instructions => "valgrind",
+        Proof::SingleBroker => "grpcurl grpcio kcat",
+        Proof::Tier => "versitygw azurite fake-gcs-server",
+        Proof::StoreOutage => "versitygw",
+        Proof::Packages => "systemd-analyze",
+        Proof::KafkaClients => "kcat grpcurl",
+        Proof::Cluster
+        | Proof::KafkaEcosystem
+        | Proof::KafkaDifferences
+        | Proof::KafkaSuites
+        | Proof::KafkaCost => "kcat",
+        Proof::Examples => "buf shellcheck chromium postgresql",
+        Proof::Operator | Proof::Kubernetes => "kubectl helm3 grpcurl kcat versitygw",
+        _ => "",
+    }
+}
+
+fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
+    let with = |mut command: Command, variable: &str, value: &str| {
+        command.env(variable, value);
+        command
+    };
+    let exhaustive = |command: Command| with(command, EXHAUSTIVE, "1");
+    Ok(match proof {
+        Proof::TierSimulation => vec![simulator(seeds, &[])],
+        Proof::GroupSimulation => vec![simulator(seeds, &["--groups"])],
+        Proof::ClusterSimulation => vec![simulator(seeds, &["--cluster"])],
+        Proof::CrashImages => vec![exhaustive(cargo("test -p headwater-log -p headwater-core"))],
+        Proof::Instructions => vec![xtask("instructions")],
+        Proof::SingleBroker => {
+            let targets = SINGLE_BROKER
+                .iter()
+                .filter_map(|path| Path::new(path).file_stem()?.to_str());
+            targets.map(|target| e2e(target, 2, "")).collect()
+        }
+        Proof::Tier => vec![e2e("tier", 2, "")],
+        Proof::Packages => vec![xtask("dist --no-lto"), e2e("installation", 2, "")],
+        Proof::Cluster => vec![e2e("cluster", 1, "--skip upgrade::")],
+        Proof::BrokerKills => vec![exhaustive(e2e("kill", 2, ""))],
+        Proof::StoreOutage => vec![exhaustive(e2e("tier", 1, "outage::"))],
+        Proof::ClusterFaults => {
+            let tests = e2e(
+                "cluster",
+                1,
+                "three_brokers rolling_restart --skip upgrade::",
+            );
+            vec![with(exhaustive(tests), "HEADWATER_FAULTS", "50")]
+        }
+        Proof::AdminOperations => {
+            let tests = e2e("cluster", 1, "admin::random_operations");
+            vec![with(exhaustive(tests), "HEADWATER_OPERATIONS", "200")]
+        }
+        Proof::Upgrade => {
+            let mut tests = e2e("cluster", 1, "upgrade::");
+            tests.env(released::PROGRAMS_VARIABLE, released::programs()?);
+            vec![tests]
+        }
+        Proof::KafkaClients => {
+            let three = |brokers| with(e2e("kafka", 4, ""), "HEADWATER_KAFKA_BROKERS", brokers);
+            vec![
+                script("clients/kafka/install"),
+                e2e("kafka", 4, ""),
+                three("all"),
+                three("one"),
+            ]
+        }
+        Proof::KafkaEcosystem => kafka_proofs("tools:: connect:: streams:: mirror::"),
+        Proof::KafkaDifferences => kafka_proofs("differences::"),
+        Proof::KafkaSuites => kafka_proofs("suites::"),
+        Proof::KafkaCost => kafka_proofs("cost::"),
+        Proof::Examples => vec![script("examples/check"), e2e("spring_boot", 3, "")],
+        Proof::Compare => vec![e2e("smoke", 1, "")],
+        Proof::OperatorCrashes => {
+            vec![exhaustive(cargo(
+                "test -p headwater-operator --lib crashes::",
+            ))]
+        }
+        Proof::Operator => vec![xtask("image"), e2e("kubernetes", 4, "--skip long::")],
+        Proof::Kubernetes => {
+            let mut tests = exhaustive(e2e("kubernetes", 1, "long::"));
+            tests.env(released::CHECKOUT_VARIABLE, released::checkout()?);
+            vec![xtask("image"), tests]
+        }
+    })
+}
+
+fn kafka_proofs(filters: &str) -> Vec<Command> {
+    let mut tests = e2e("kafka_proofs", 1, filters);
+    tests.env(EXHAUSTIVE, "1");
+    vec![
+        script("clients/kafka/install"),
+        script("clients/kafka/install-proofs"),
+        tests,
+    ]
+}
+
+fn simulator(seeds: u64, flags: &[&str]) -> Command {
+    let mut command = cargo("run -p headwater-sim");
+    command
+        .args(["--", "--seeds", &seeds.to_string()])
+        .args(flags);
+    command
+}
+
+/// A test target of `e2e`, ignored tests included.
+fn e2e(target: &str, threads: usize, filters: &str) -> Command {
+    let mut command = cargo("test");
+    command
+        .args(PACKAGES.map(|package| format!("--package={package}")))
+        .args(["--test", target, "--", "--include-ignored", "--show-output"])
+        .arg(format!("--test-threads={threads}"))
+        .args(filters.split_whitespace());
+    command
+}
+
+/// A cargo command on the release build.
+fn cargo(arguments: &str) -> Command {
+    let mut command = static_cargo();
+    command
+        .args(arguments.split(' '))
+        .args(["--release", "--locked"]);
+    command
+}
+
+fn xtask(arguments: &str) -> Command {
+    let mut command = crate::cargo();
+    command.arg("xtask").args(arguments.split(' '));
+    command
+}
+
+fn script(path: &str) -> Command {
+    Command::new(crate::repository().join(path))
+}
+
+/// Returns a `PATH` with these tools in it.
+fn install(tools: &str) -> Result<String> {
+    let mut install = script(".ci/install");
+    install
+        .args(tools.split_whitespace())
+        .stderr(Stdio::inherit());
+    let output = install.output().context("cannot start .ci/install")?;
+    ensure!(output.status.success(), "cannot install {tools}");
+    Ok(String::from_utf8(output.stdout)?.trim_end().to_owned())
+}

@@ -1,0 +1,139 @@
+//! The proofs, and the directories that each depends on.
+
+use std::fmt;
+
+use clap::ValueEnum;
+
+const DETERMINISTIC: &[&str] = &[
+    "broker/core",
+    "broker/log",
+    "broker/tier",
+    "proto/record",
+    "proto/settings",
+];
+/// Everything that a test of broker processes runs.
+const PROCESSES: &[&str] = &[
+    "broker",
+    "proto",
+    "client",
+    "e2e/src",
+    "e2e/wait",
+    "e2e/Cargo.toml",
+];
+const OPERATOR: &[&str] = &["operator", "crds", "proto/settings"];
+const PACKAGING: &[&str] = &["xtask/src", "LICENSE"];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Proof {
+    /// Simulates tiered storage.
+    TierSimulation,
+    /// Simulates consumer groups.
+    GroupSimulation,
+    /// Simulates clusters of three to five brokers.
+    ClusterSimulation,
+    /// Recovers from every crash image instead of a sample.
+    CrashImages,
+    /// Compares the instruction counts of the hot paths with the committed ones.
+    Instructions,
+    /// Tests one broker process: full disk, groups, growth, idle connections, grpcurl, Python. Needs root and HEADWATER_FLIGHTS.
+    SingleBroker,
+    /// Tests tiering against S3, Azure and Google emulators. Needs root and HEADWATER_FLIGHTS.
+    Tier,
+    /// Installs the tarball, the Debian package and the crate. Needs root.
+    Packages,
+    /// Runs the tests of several brokers on a release build, with those that need an idle machine.
+    Cluster,
+    /// Kills one broker 100 times under load.
+    BrokerKills,
+    /// Stops the object store for three minutes under load.
+    StoreOutage,
+    /// Puts three brokers through 50 faults and a rolling restart under load.
+    ClusterFaults,
+    /// Runs 200 random admin operations with and without a tier, and reads all records after each.
+    AdminOperations,
+    /// Upgrades three brokers of the last release one at a time. Builds that release, unless HEADWATER_RELEASED names
+    /// a directory with its programs.
+    Upgrade,
+    /// Runs all Kafka clients against one broker, and against three with each value of listen.kafka_brokers.
+    KafkaClients,
+    /// Runs Kafka's tools, Connect, Streams and MirrorMaker 2.
+    KafkaEcosystem,
+    /// Compares what the Kafka clients get from Headwater and from Apache Kafka.
+    KafkaDifferences,
+    /// Runs the test suites of franz-go and librdkafka.
+    KafkaSuites,
+    /// Measures CPU and memory beside Apache Kafka, with Kafka's performance tools.
+    KafkaCost,
+    /// Runs the Spring Boot order shop and the gRPC examples.
+    Examples,
+    /// Runs a short benchmark of Headwater, Kafka and NATS.
+    Compare,
+    /// Stops the operator after each of its calls to a scripted API server.
+    OperatorCrashes,
+    /// Tests Clusters, Topics, permissions and uninstalling on the Kubernetes of KUBECONFIG. It must be disposable.
+    Operator,
+    /// Tests growth, upgrades, placement, lost nodes, an API outage and 1,000 Topics on the same Kubernetes. Builds the last
+    /// release's image, unless HEADWATER_E2E_EARLIER names a checkout with it.
+    Kubernetes,
+}
+
+impl Proof {
+    /// A change of these paths, or below them, calls for this proof.
+    pub(super) fn inputs(self) -> Vec<&'static str> {
+        match self {
+            Proof::TierSimulation | Proof::GroupSimulation | Proof::ClusterSimulation => {
+                [DETERMINISTIC, &["sim"]].concat()
+            }
+            Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],
+            Proof::Instructions => vec!["broker/log", "proto/record"],
+            Proof::SingleBroker => [PROCESSES, &super::commands::SINGLE_BROKER].concat(),
+            Proof::Tier | Proof::StoreOutage => [PROCESSES, &["e2e/tests/tier"]].concat(),
+            Proof::Packages => [PACKAGING, &["client/cli", "e2e/tests/installation.rs"]].concat(),
+            Proof::BrokerKills => [PROCESSES, &["e2e/tests/kill.rs"]].concat(),
+            Proof::Cluster | Proof::ClusterFaults | Proof::AdminOperations | Proof::Upgrade => {
+                [PROCESSES, &["e2e/tests/cluster"]].concat()
+            }
+            Proof::KafkaClients => vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka"],
+            Proof::KafkaEcosystem
+            | Proof::KafkaDifferences
+            | Proof::KafkaSuites
+            | Proof::KafkaCost => {
+                vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka_proofs"]
+            }
+            Proof::Examples => vec!["broker", "proto", "examples", "e2e/tests/spring_boot"],
+            Proof::Compare => vec!["e2e/compare", "e2e/src", "xtask/floor"],
+            Proof::OperatorCrashes => OPERATOR.to_vec(),
+            Proof::Operator | Proof::Kubernetes => {
+                let own = ["charts", "examples/kubernetes", "e2e/tests/kubernetes"];
+                [PROCESSES, OPERATOR, PACKAGING, &own].concat()
+            }
+        }
+    }
+}
+
+impl fmt::Display for Proof {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let value = self.to_possible_value().expect("no proof is hidden");
+        formatter.write_str(value.get_name())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_input_exists_and_every_end_to_end_test_has_a_proof() {
+        let proofs = Proof::value_variants().iter();
+        let inputs: Vec<_> = proofs.map(|proof| proof.inputs()).collect();
+        let inputs = inputs.concat().into_iter();
+        let inputs: Vec<_> = inputs.map(|path| crate::repository().join(path)).collect();
+        for input in &inputs {
+            assert!(input.exists(), "{input:?}");
+        }
+        for test in std::fs::read_dir(crate::repository().join("e2e/tests")).unwrap() {
+            let test = test.unwrap().path();
+            assert!(inputs.contains(&test), "no proof runs {test:?}");
+        }
+    }
+}
