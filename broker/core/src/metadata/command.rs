@@ -21,7 +21,7 @@ use super::topic_config::TopicConfig;
 
 /// The highest feature level that this program knows. Raised with each new kind of command, each
 /// change of a persisted format, and each change of what an old command does (placement included).
-pub const FEATURE_LEVEL: u32 = 7;
+pub const FEATURE_LEVEL: u32 = 8;
 /// The feature level of everything about the tier.
 pub const TIER_LEVEL: u32 = 2;
 /// The feature level of consumer groups, and of what several brokers have to know of each other.
@@ -35,6 +35,8 @@ pub const REPAIR_LEVEL: u32 = 6;
 /// The feature level of safe reassignments and leader hand-overs. A cluster of several brokers raises it by itself once all
 /// of them support it.
 pub const SAFETY_LEVEL: u32 = 7;
+/// The feature level of values that Kafka accepts and earlier brokers reject.
+pub const KAFKA_LEVEL: u32 = 8;
 
 /// A change of the metadata. Each is judged alone, and accepted or refused as a whole.
 #[derive(Clone, PartialEq, Eq, Debug)]

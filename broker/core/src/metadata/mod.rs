@@ -32,8 +32,9 @@ pub use answered::Answered;
 pub use applied::{Applied, Registered};
 pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
-    FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer, LostWrites, OPERATOR_LEVEL,
-    REPAIR_LEVEL, REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL, TIER_LEVEL, UpdateTopic,
+    FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer, KAFKA_LEVEL, LostWrites,
+    OPERATOR_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL, TIER_LEVEL,
+    UpdateTopic,
 };
 pub use encoded::EncodedCommand;
 pub use error::MetadataError;
