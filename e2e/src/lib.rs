@@ -4,6 +4,7 @@
 //! needs. `-- --include-ignored` runs it; a missing tool or variable is then a failure.
 #![allow(clippy::print_stderr, reason = "tests talk to who runs them")]
 
+mod apache_kafka;
 mod broker;
 mod cluster;
 mod history;
@@ -16,6 +17,7 @@ mod require;
 mod small_disk;
 mod versitygw;
 
+pub use apache_kafka::ApacheKafka;
 pub use broker::{Broker, BrokerOptions};
 pub use cluster::start_cluster;
 pub use history::{History, read_all};

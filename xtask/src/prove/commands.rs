@@ -103,6 +103,10 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         }
         Proof::KafkaEcosystem => kafka_proofs("tools:: connect:: streams:: mirror::"),
         Proof::KafkaDifferences => kafka_proofs("differences::"),
+        Proof::KafkaProtocol => vec![
+            script("clients/kafka/install-proofs"),
+            e2e("kafka_protocol", 1, ""),
+        ],
         Proof::KafkaSuites => kafka_proofs("suites::"),
         Proof::KafkaCost => kafka_proofs("cost::"),
         Proof::Examples => vec![script("examples/check"), e2e("spring_boot", 3, "")],

@@ -60,6 +60,8 @@ pub(super) enum Proof {
     KafkaEcosystem,
     /// Compares what the Kafka clients get from Headwater and from Apache Kafka.
     KafkaDifferences,
+    /// Sends generated raw requests to Apache Kafka and to Headwater, and compares both with the recorded responses.
+    KafkaProtocol,
     /// Runs the test suites of franz-go and librdkafka.
     KafkaSuites,
     /// Measures CPU and memory beside Apache Kafka, with Kafka's performance tools.
@@ -100,6 +102,7 @@ impl Proof {
             | Proof::KafkaCost => {
                 vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka_proofs"]
             }
+            Proof::KafkaProtocol => [PROCESSES, &["e2e/tests/kafka_protocol"]].concat(),
             Proof::Examples => vec!["broker", "proto", "examples", "e2e/tests/spring_boot"],
             Proof::Compare => vec!["e2e/compare", "e2e/src", "xtask/floor"],
             Proof::OperatorCrashes => OPERATOR.to_vec(),

@@ -1,0 +1,92 @@
+//! A cluster of Apache Kafka, as the reference.
+
+use std::fs::File;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use tempfile::TempDir;
+
+use crate::{Process, free_port, kafka_clients};
+
+const START_TIMEOUT: Duration = Duration::from_secs(300);
+const CLUSTER_ID: &str = "aGVhZHdhdGVyLXByb29mcw";
+
+/// Nodes that are brokers and controllers, with the ids 1, 2, … and the racks `zone-1`, `zone-2`, …. Killed when dropped.
+pub struct ApacheKafka {
+    processes: Vec<Process>,
+    ports: Vec<u16>,
+    _directory: TempDir,
+}
+
+impl ApacheKafka {
+    /// Starts the nodes and waits until they listen. They have `properties`, and otherwise Kafka's defaults, except that
+    /// internal topics have one replica and a group's first rebalance is not delayed.
+    pub fn start(nodes: usize, jvm_options: &str, properties: &str) -> ApacheKafka {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let free_ports = || (0..nodes).map(|_| free_port()).collect::<Vec<u16>>();
+        let (ports, controllers) = (free_ports(), free_ports());
+        let voters = (1..).zip(&controllers);
+        let voters = voters.map(|(id, port)| format!("{id}@127.0.0.1:{port}"));
+        let voters = voters.collect::<Vec<String>>().join(",");
+        let mut processes = Vec::new();
+        for (id, (port, controller)) in (1..).zip(ports.iter().zip(&controllers)) {
+            let path = |name: &str| directory.path().join(format!("{id}.{name}"));
+            let text = format!(
+                "process.roles=broker,controller
+                 node.id={id}
+                 broker.rack=zone-{id}
+                 controller.quorum.voters={voters}
+                 controller.listener.names=CONTROLLER
+                 listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller}
+                 log.dirs={}
+                 offsets.topic.replication.factor=1
+                 transaction.state.log.replication.factor=1
+                 transaction.state.log.min.isr=1
+                 group.initial.rebalance.delay.ms=0
+                 {properties}",
+                path("data").display()
+            );
+            std::fs::write(path("properties"), text).expect("a writable directory");
+            let mut format = java("-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool");
+            format.args(["format", "-t", CLUSTER_ID, "-c"]);
+            let formatted = format.arg(path("properties")).output().expect("java runs");
+            assert!(formatted.status.success(), "{formatted:?}");
+            let log = File::create(path("log")).expect("a writable directory");
+            let mut server = java(jvm_options, "kafka.Kafka");
+            server.arg(path("properties"));
+            server.stdout(Stdio::null()).stderr(log);
+            processes.push(Process::start(&mut server).expect("java runs"));
+        }
+        for (id, (process, port)) in (1..).zip(processes.iter_mut().zip(&ports)) {
+            if let Err(error) = process.wait_until_it_listens(*port, START_TIMEOUT) {
+                let log = std::fs::read_to_string(directory.path().join(format!("{id}.log")));
+                panic!("Kafka {id}: {error}\n{}", log.unwrap_or_default());
+            }
+        }
+        ApacheKafka {
+            processes,
+            ports,
+            _directory: directory,
+        }
+    }
+
+    /// The loopback ports for clients, in the order of the node ids.
+    pub fn ports(&self) -> &[u16] {
+        &self.ports
+    }
+
+    /// The process id of the first node.
+    pub fn pid(&self) -> u32 {
+        self.processes[0].pid()
+    }
+}
+
+fn java(options: &str, class: &str) -> Command {
+    let mut command = Command::new("java");
+    command
+        .env("CLASSPATH", kafka_clients().join("apache/*"))
+        .arg("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
+        .args(options.split_whitespace())
+        .arg(class);
+    command
+}

@@ -1,0 +1,68 @@
+//! The APIs and their valid requests, from `requests.yaml`.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::schema::{Message, Versions};
+use crate::state::State;
+
+pub(crate) struct Api {
+    pub(crate) name: String,
+    pub(crate) request: Message,
+    pub(crate) response: Message,
+    pub(crate) spec: Spec,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Spec {
+    api: String,
+    pub(crate) versions: Versions,
+    /// Response fields that a broker chooses freely. They are compared only for whether they are set.
+    #[serde(default)]
+    pub(crate) varies: Vec<String>,
+    /// Whether the group's state and offsets after the request are compared too.
+    #[serde(default)]
+    pub(crate) changes_group: bool,
+    pub(crate) requests: Vec<Template>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Template {
+    pub(crate) name: Option<String>,
+    pub(crate) versions: Option<Versions>,
+    pub(crate) states: Vec<State>,
+    /// Strings that start with `$` are placeholders, see `state.rs`.
+    pub(crate) body: Value,
+    /// More values for the field at a JSON pointer. They are sent in the first state.
+    #[serde(default)]
+    pub(crate) values: BTreeMap<String, Vec<Value>>,
+    /// Patterns of the changes that are not sent. `requests.yaml` gives the reasons.
+    #[serde(default)]
+    pub(crate) skip: Vec<String>,
+    /// Sends no boundary values, because another template has them.
+    #[serde(default)]
+    pub(crate) values_only: bool,
+}
+
+/// In the order in which they run.
+pub(crate) static APIS: LazyLock<Vec<Api>> = LazyLock::new(|| {
+    let specs: Vec<Spec> = serde_yaml::from_str(include_str!("requests.yaml")).unwrap();
+    let load = |spec: Spec| Api {
+        name: spec.api.clone(),
+        request: Message::load(&format!("{}Request", spec.api)),
+        response: Message::load(&format!("{}Response", spec.api)),
+        spec,
+    };
+    specs.into_iter().map(load).collect()
+});
+
+impl Api {
+    pub(crate) fn named(name: &str) -> &'static Api {
+        APIS.iter().find(|api| api.name == name).expect(name)
+    }
+}

@@ -1,0 +1,145 @@
+//! The requests that prepare and inspect the state of a case.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use headwater_wait::{Wait, observe};
+use serde_json::{Value, json};
+
+use crate::batch;
+use crate::codec::to_hex;
+use crate::connection::Connection;
+
+/// Has two partitions on [`LEADER`], with one batch in the first. No case changes it.
+pub(crate) const SHARED_TOPIC: &str = "shared";
+/// Has the same partitions, for the cases that produce.
+pub(crate) const WRITTEN_TOPIC: &str = "written";
+pub(crate) const LEADER: i64 = 1;
+pub(crate) const BROKERS: i64 = 3;
+
+/// A consumer's subscription to [`SHARED_TOPIC`], and its assignment of partition 0.
+pub(crate) const SUBSCRIPTION: &str = "0000000000010006736861726564ffffffff";
+pub(crate) const ASSIGNMENT: &str = "00000000000100067368617265640000000100000000ffffffff";
+
+/// Longer than any case, so that no member expires.
+const MEMBER_TIMEOUT_MS: i64 = 300_000;
+
+pub(crate) fn wait() -> Wait {
+    Wait::up_to(Duration::from_secs(120)).every_ms(2)
+}
+
+/// Connections to the brokers 1 to [`BROKERS`] of one cluster.
+pub(crate) struct Client {
+    pub(crate) ports: Vec<u16>,
+    connections: BTreeMap<i64, Connection>,
+}
+
+impl Client {
+    pub(crate) fn new(ports: &[u16]) -> Client {
+        Client {
+            ports: ports.to_vec(),
+            connections: BTreeMap::new(),
+        }
+    }
+
+    pub(crate) fn connect(&self, broker: i64) -> Connection {
+        Connection::open(self.ports[broker as usize - 1])
+    }
+
+    /// Takes the idle connection to a broker, or opens one.
+    pub(crate) fn take(&mut self, broker: i64) -> Connection {
+        let idle = self.connections.remove(&broker);
+        idle.unwrap_or_else(|| self.connect(broker))
+    }
+
+    pub(crate) fn put_back(&mut self, broker: i64, connection: Connection) {
+        self.connections.insert(broker, connection);
+    }
+
+    pub(crate) fn call(&mut self, broker: i64, api: &str, version: i16, body: &Value) -> Value {
+        let mut connection = self.take(broker);
+        let response = connection.call(api, version, body);
+        self.put_back(broker, connection);
+        response
+    }
+
+    /// Repeats a request until the response has no error code.
+    pub(crate) fn succeed(&mut self, broker: i64, api: &str, version: i16, body: &Value) -> Value {
+        wait().until_blocking(api, || {
+            observe(self.call(broker, api, version, body), is_success)
+        })
+    }
+
+    /// Creates a topic like [`SHARED_TOPIC`], and returns its id once every broker knows it.
+    pub(crate) fn create_topic(&mut self, name: &str) -> Value {
+        let assignments = [0, 1].map(|it| json!({"PartitionIndex": it, "BrokerIds": [LEADER]}));
+        // The batch is old, and Kafka's retention goes by its timestamp.
+        let configs = json!([{"Name": "retention.ms", "Value": "-1"}]);
+        let topic = json!({"Name": name, "NumPartitions": -1, "ReplicationFactor": -1,
+            "Assignments": assignments, "Configs": configs});
+        let created = self.succeed(LEADER, "CreateTopics", 7, &json!({"Topics": [topic]}));
+        for broker in 1..=BROKERS {
+            self.succeed(broker, "Metadata", 9, &json!({"Topics": [{"Name": name}]}));
+        }
+        let partitions = [0, 1].map(|it| json!({"PartitionIndex": it, "Timestamp": -1}));
+        let ends = json!({"ReplicaId": -1, "Topics": [{"Name": name, "Partitions": partitions}]});
+        self.succeed(LEADER, "ListOffsets", 7, &ends);
+        let records = json!([{"Records": to_hex(&batch::named("valid", -1))}]);
+        let data = json!([{"Name": name, "PartitionData": records}]);
+        let produce = json!({"Acks": -1, "TimeoutMs": 60_000, "TopicData": data});
+        self.succeed(LEADER, "Produce", 9, &produce);
+        created["Topics"][0]["TopicId"].clone()
+    }
+
+    /// Waits until every broker is ready to coordinate.
+    pub(crate) fn load_coordinators(&mut self) {
+        for number in 0..200 {
+            let group = format!("load-{number}");
+            let request = json!({"GroupId": group, "Topics": []});
+            wait().until_blocking("the coordinator is loaded", || {
+                let coordinator = self.coordinator(&group);
+                let response = self.call(coordinator, "OffsetFetch", 7, &request);
+                observe(response, is_success)
+            });
+        }
+    }
+
+    pub(crate) fn coordinator(&mut self, group: &str) -> i64 {
+        let found = self.succeed(LEADER, "FindCoordinator", 3, &json!({"Key": group}));
+        found["NodeId"].as_i64().unwrap()
+    }
+
+    pub(crate) fn commit_without_member(&mut self, coordinator: i64, group: &str) {
+        let partitions = json!([{"CommittedOffset": 1, "CommittedMetadata": "first"}]);
+        let topics = json!([{"Name": SHARED_TOPIC, "Partitions": partitions}]);
+        let request = json!({"GroupId": group, "Topics": topics});
+        self.succeed(coordinator, "OffsetCommit", 8, &request);
+    }
+
+    pub(crate) fn describe_group(&mut self, coordinator: i64, group: &str) -> Value {
+        let response = self.call(
+            coordinator,
+            "DescribeGroups",
+            5,
+            &json!({"Groups": [group]}),
+        );
+        response["Groups"][0].clone()
+    }
+}
+
+/// A new member's JoinGroup request.
+pub(crate) fn join_request(group: &str, instance: Option<&str>) -> Value {
+    json!({"GroupId": group, "GroupInstanceId": instance, "ProtocolType": "consumer",
+        "SessionTimeoutMs": MEMBER_TIMEOUT_MS, "RebalanceTimeoutMs": MEMBER_TIMEOUT_MS,
+        "Protocols": [{"Name": "range", "Metadata": SUBSCRIPTION}]})
+}
+
+pub(crate) fn is_success(response: &Value) -> bool {
+    match response {
+        Value::Array(items) => items.iter().all(is_success),
+        Value::Object(fields) => {
+            fields.get("ErrorCode").is_none_or(|code| code == 0) && fields.values().all(is_success)
+        }
+        _ => true,
+    }
+}

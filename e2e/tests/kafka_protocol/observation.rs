@@ -1,0 +1,101 @@
+//! A response in a form that can be compared between clusters and runs.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use crate::api::Api;
+use crate::schema::{Field, Type, in_version};
+use crate::state::Fixture;
+
+/// The fields that do not have their defaults, by path, such as `Topics[0].ErrorCode`.
+pub(crate) type Observation = BTreeMap<String, Value>;
+
+/// The `ConfigSource` of a setting that nothing overrides.
+const DEFAULT_CONFIG: i64 = 5;
+
+pub(crate) struct Normalizer<'a> {
+    pub(crate) api: &'a Api,
+    pub(crate) version: i16,
+    pub(crate) fixture: &'a Fixture,
+    pub(crate) ports: &'a [u16],
+}
+
+impl Normalizer<'_> {
+    pub(crate) fn normalize(&self, response: &Value) -> Observation {
+        self.fields(&self.api.response.fields, response)
+    }
+
+    fn fields(&self, fields: &[Field], value: &Value) -> Observation {
+        let mut observation = Observation::new();
+        for field in in_version(fields, self.version) {
+            let value = &value[&field.name];
+            // Clients act on the code. The text is each broker's own.
+            if *value != field.default(self.version) && !field.name.ends_with("ErrorMessage") {
+                observation.extend(prefixed(&field.name, self.value(field, value)));
+            }
+        }
+        observation
+    }
+
+    fn value(&self, field: &Field, value: &Value) -> Observation {
+        let whole = |value| Observation::from([(String::new(), value)]);
+        if let Some(placeholder) = self.fixture.placeholder_of(value) {
+            return whole(json!(placeholder));
+        }
+        let is_unset = value.is_null() || *value == -1;
+        if self.api.spec.varies.contains(&field.name) && !is_unset {
+            return whole(json!("set"));
+        }
+        match (field.kind(), value) {
+            (Type::Struct, _) => prefixed(".", self.fields(&field.fields, value)).collect(),
+            (Type::Array(element), Value::Array(items)) if !element.fields.is_empty() => {
+                self.structs(&element, items)
+            }
+            _ if field.name == "Port" => {
+                let index = self.ports.iter().position(|port| value == port);
+                whole(index.map_or(value.clone(), |it| json!(format!("of broker {}", it + 1))))
+            }
+            _ => whole(value.clone()),
+        }
+    }
+
+    /// Kafka returns most arrays in the order of a hash map, so elements are named by a key, or else sorted.
+    fn structs(&self, element: &Field, items: &[Value]) -> Observation {
+        let key = match element.name.as_str() {
+            "Configs" | "SupportedFeatures" | "FinalizedFeatures" => Some("Name"),
+            "ApiKeys" => Some("ApiKey"),
+            _ => None,
+        };
+        let items = items.iter().filter(|item| self.belongs_to_case(item));
+        let mut items: Vec<_> = items.map(|it| self.fields(&element.fields, it)).collect();
+        items.sort_by_key(|item| json!(item).to_string());
+        let mut observation = Observation::new();
+        if key.is_none() && !items.is_empty() {
+            observation.insert(".length".to_owned(), json!(items.len()));
+        }
+        for (index, mut item) in items.into_iter().enumerate() {
+            let name = key.map_or(json!(index), |key| item.remove(key).unwrap_or(json!(0)));
+            let name = name.to_string().replace('"', "");
+            observation.extend(prefixed(&format!("[{name}]."), item));
+        }
+        observation
+    }
+
+    fn belongs_to_case(&self, item: &Value) -> bool {
+        match self.api.name.as_str() {
+            "ListGroups" => self.fixture.placeholder_of(&item["GroupId"]).is_some(),
+            // DescribeConfigs compares the defaults.
+            "CreateTopics" => item["ConfigSource"] != DEFAULT_CONFIG,
+            _ => true,
+        }
+    }
+}
+
+pub(crate) fn prefixed(
+    prefix: &str,
+    observation: Observation,
+) -> impl Iterator<Item = (String, Value)> {
+    let entries = observation.into_iter();
+    entries.map(move |(path, value)| (format!("{prefix}{path}"), value))
+}

@@ -1,0 +1,463 @@
+# A valid request for each API, and the states in which it is sent. api.rs describes the keys, state.rs the states.
+# The APIs run in this order: those that list all topics or groups come before those that create many.
+
+- api: ApiVersions
+  versions: 0-4
+  requests:
+    - states: [shared-topic]
+      body: {ClientSoftwareName: differential, ClientSoftwareVersion: "1.0"}
+      values:
+        /ClientSoftwareName: [two words, -leading]
+
+- api: Metadata
+  versions: 0-12
+  varies: [ClusterId, ControllerId, TopicId]
+  requests:
+    - states: [shared-topic, missing-topic, wrong-broker]
+      body: {Topics: [{Name: $topic}]}
+      values:
+        /Topics/0/Name: [".", "..", a b, a/b, é, "$length:249", "$length:250", __consumer_offsets]
+    - name: by id
+      versions: 10-12
+      states: [shared-topic, missing-topic]
+      body: {Topics: [{Name: null, TopicId: $topic_id}]}
+
+- api: DescribeCluster
+  versions: 0-1
+  varies: [ClusterId, ControllerId]
+  requests:
+    - states: [shared-topic]
+      body: {}
+      values:
+        /EndpointType: [2]
+
+- api: DescribeQuorum
+  versions: 0-2
+  varies: [LeaderId, LeaderEpoch, HighWatermark, LogEndOffset, LastFetchTimestamp, LastCaughtUpTimestamp, Listeners]
+  requests:
+    - states: [shared-topic]
+      body: {Topics: [{TopicName: __cluster_metadata, Partitions: [{}]}]}
+
+- api: DescribeLogDirs
+  versions: 1-4
+  varies: [LogDir, TotalBytes, UsableBytes]
+  requests:
+    - states: [shared-topic, missing-topic, wrong-broker]
+      body: {Topics: [{Topic: $topic, Partitions: [0]}]}
+
+- api: DescribeConfigs
+  versions: 1-4
+  varies: [Documentation]
+  requests:
+    - name: topic
+      states: [shared-topic, missing-topic]
+      body:
+        IncludeSynonyms: true
+        Resources: [{ResourceType: 2, ResourceName: $topic, ConfigurationKeys: [retention.ms, cleanup.policy]}]
+    - name: broker
+      states: [shared-topic, wrong-broker]
+      body:
+        Resources:
+          - ResourceType: 4
+            ResourceName: "1"
+            ConfigurationKeys: [min.insync.replicas, log.retention.hours, log.retention.bytes, log.cleanup.policy,
+              offsets.retention.minutes, broker.id, broker.rack, message.max.bytes, auto.create.topics.enable]
+      values:
+        /Resources/0/ResourceName: ["77"]
+      # Kafka lists 340 settings, with paths and ports.
+      skip: [Resources.ConfigurationKeys null, Resources.ConfigurationKeys empty]
+
+- api: ElectLeaders
+  versions: 0-2
+  requests:
+    - states: [shared-topic, missing-topic]
+      body: {TopicPartitions: [{Topic: $topic, Partitions: [0]}]}
+      values:
+        /ElectionType: [1]
+      # With a timeout that has passed, Kafka's controller races with its timer.
+      skip: &expired [TimeoutMs zero, TimeoutMs negative, TimeoutMs minimum, TimeoutMs unknown]
+
+- api: ListPartitionReassignments
+  versions: "0"
+  requests:
+    - states: [shared-topic, missing-topic]
+      body: {Topics: [{Name: $topic, PartitionIndexes: [0]}]}
+      skip: *expired
+
+- api: Fetch
+  versions: 4-12
+  varies: [SessionId]
+  requests:
+    - states: [shared-topic, missing-topic, wrong-broker]
+      body:
+        MaxWaitMs: 10
+        MinBytes: 1
+        Topics: [{Topic: $topic, Partitions: [{PartitionMaxBytes: 1048576}]}]
+      values:
+        /IsolationLevel: [1]
+        /Topics/0/Partitions/0/FetchOffset: [1, 3, 4]
+
+- api: ListOffsets
+  versions: 1-10
+  requests:
+    - states: [shared-topic, missing-topic, wrong-broker]
+      body: {ReplicaId: -1, TimeoutMs: 60000, Topics: [{Name: $topic, Partitions: [{Timestamp: -1}]}]}
+      values:
+        /IsolationLevel: [1]
+        /Topics/0/Partitions/0/Timestamp: [-2, -3, -4, -5, -6, 1700000000001, 1700000000020, 1700000000021]
+    - name: empty partition
+      states: [shared-topic]
+      body: {ReplicaId: -1, Topics: [{Name: $topic, Partitions: [{PartitionIndex: 1, Timestamp: -1}]}]}
+      values_only: true
+      values:
+        /Topics/0/Partitions/0/Timestamp: [-2, -3, -4, -5, 0]
+
+- api: OffsetForLeaderEpoch
+  versions: 2-4
+  requests:
+    - states: [shared-topic, missing-topic, wrong-broker]
+      body: {ReplicaId: -1, Topics: [{Topic: $topic, Partitions: [{}]}]}
+
+- api: InitProducerId
+  versions: 0-4
+  varies: [ProducerId]
+  requests:
+    - states: [shared-topic]
+      body: {TransactionalId: null, TransactionTimeoutMs: 60000}
+    - name: known producer
+      versions: 3-4
+      states: [shared-topic]
+      body: {TransactionalId: null, ProducerId: 0, ProducerEpoch: 0}
+      values_only: true
+
+- api: Produce
+  versions: 3-12
+  varies: [BaseOffset]
+  requests:
+    - states: [written-topic, missing-topic, wrong-broker]
+      body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, PartitionData: [{Records: "$batch:valid"}]}]}
+      values:
+        /Acks: [1]
+        /TopicData/0/PartitionData/0/Records:
+          [$batch:twice, $batch:truncated, $batch:wrong-crc, $batch:trailing-bytes, $batch:base-offset, $batch:magic-3,
+           $batch:claims-gzip, $batch:unknown-codec, $batch:append-time, $batch:control, $batch:fewer-records,
+           $batch:more-records, $batch:wrong-last-offset, $batch:no-records, $batch:same-offsets,
+           $batch:unset-max-timestamp, $batch:future-max-timestamp, $batch:future-record, $batch:first-sequence,
+           $batch:later-sequence, $batch:negative-sequence, $batch:gzip-valid, $batch:gzip-fewer-records,
+           $batch:gzip-more-records, $batch:gzip-same-offsets, $batch:gzip-unset-max-timestamp, $batch:gzip-future-record]
+      # Kafka never responds.
+      skip: [TopicData.PartitionData.Records null]
+    - name: size limit
+      versions: "12"
+      states: [written-topic]
+      body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, PartitionData: [{Records: "$batch:largest"}]}]}
+      values_only: true
+      values:
+        /TopicData/0/PartitionData/0/Records: [$batch:too-large]
+
+- api: FindCoordinator
+  versions: 0-4
+  varies: [NodeId, Port]
+  requests:
+    - states: [missing-group]
+      body: {Key: $group, CoordinatorKeys: [$group]}
+
+- api: ListGroups
+  versions: 0-5
+  requests:
+    - states: [stable-group, empty-group, abandoned-group, completing-group, rebalancing-group]
+      body: {}
+      values:
+        /StatesFilter: [[Stable], [stable], [" Stable "], [Empty], [Empty, Stable]]
+        /TypesFilter: [[classic], [Classic], [consumer]]
+
+- api: DescribeGroups
+  versions: 0-5
+  varies: [MemberId]
+  requests:
+    - states: &all-groups
+        [stable-group, missing-group, empty-group, abandoned-group, completing-group, static-group, rebalancing-group,
+         wrong-coordinator]
+      body: {Groups: [$group]}
+
+- api: OffsetFetch
+  versions: 1-9
+  requests:
+    - states: [empty-group, missing-group, rebalancing-group, wrong-coordinator]
+      body:
+        GroupId: $group
+        Topics: [{Name: $topic, PartitionIndexes: [0, 1]}]
+        Groups: [{GroupId: $group, Topics: [{Name: $topic, PartitionIndexes: [0, 1]}]}]
+
+- api: Heartbeat
+  versions: 0-4
+  requests:
+    - states: *all-groups
+      body: {GroupId: $group, GenerationId: $generation, MemberId: $member, GroupInstanceId: $instance}
+
+- api: JoinGroup
+  versions: 0-9
+  varies: [MemberId, Leader, GenerationId]
+  changes_group: true
+  requests:
+    - name: known member
+      states: [stable-group, missing-group, completing-group, static-group, rebalancing-group, wrong-coordinator]
+      body:
+        GroupId: $group
+        SessionTimeoutMs: 300000
+        RebalanceTimeoutMs: 300000
+        MemberId: $member
+        GroupInstanceId: $instance
+        ProtocolType: consumer
+        Protocols: [{Name: range, Metadata: $subscription}]
+      values:
+        /SessionTimeoutMs: [5999, 6000, 1800000, 1800001]
+      # With these timeouts the member is removed while its group is being inspected. Kafka never responds to a repeated protocol.
+      skip: &join-skip
+        [RebalanceTimeoutMs zero, RebalanceTimeoutMs negative, RebalanceTimeoutMs minimum, RebalanceTimeoutMs unknown, Protocols repeated]
+    - name: new member
+      states: [missing-group, empty-group, abandoned-group]
+      body:
+        GroupId: $group
+        SessionTimeoutMs: 300000
+        RebalanceTimeoutMs: 300000
+        ProtocolType: consumer
+        Protocols: [{Name: range, Metadata: $subscription}]
+      skip: *join-skip
+
+- api: SyncGroup
+  versions: 0-5
+  changes_group: true
+  requests:
+    - states: [completing-group, missing-group, empty-group, stable-group, static-group, rebalancing-group, wrong-coordinator]
+      body:
+        GroupId: $group
+        GenerationId: $generation
+        MemberId: $member
+        GroupInstanceId: $instance
+        ProtocolType: consumer
+        ProtocolName: range
+        Assignments: [{MemberId: $member, Assignment: $assignment}]
+
+- api: LeaveGroup
+  versions: 0-5
+  changes_group: true
+  requests:
+    - states: *all-groups
+      body: {GroupId: $group, MemberId: $member, Members: [{MemberId: $member, GroupInstanceId: $instance}]}
+
+- api: OffsetCommit
+  versions: 2-9
+  changes_group: true
+  requests:
+    - name: member
+      states: [stable-group, missing-group, empty-group, completing-group, static-group, rebalancing-group, wrong-coordinator]
+      body:
+        GroupId: $group
+        GenerationIdOrMemberEpoch: $generation
+        MemberId: $member
+        GroupInstanceId: $instance
+        Topics: &offsets [{Name: $topic, Partitions: [{CommittedOffset: 2, CommittedMetadata: second}]}]
+      values:
+        /Topics/0/Partitions/0/CommittedOffset: [-2]
+        /Topics/0/Partitions/0/CommittedMetadata: ["$length:4096", "$length:4097"]
+    - name: no member
+      states: [empty-group, missing-group, stable-group]
+      body: {GroupId: $group, Topics: *offsets}
+
+- api: OffsetDelete
+  versions: "0"
+  changes_group: true
+  requests:
+    - states: *all-groups
+      body: {GroupId: $group, Topics: [{Name: $topic, Partitions: [{}]}]}
+
+- api: DeleteGroups
+  versions: 0-2
+  changes_group: true
+  requests:
+    - states: *all-groups
+      body: {GroupsNames: [$group]}
+
+- api: DescribeAcls
+  versions: 1-3
+  requests:
+    - states: [shared-topic]
+      body: &filter {ResourceTypeFilter: 2, ResourceNameFilter: $topic, PrincipalFilter: null, HostFilter: null, Operation: 1, PermissionType: 1}
+
+- api: CreateAcls
+  versions: 1-3
+  requests:
+    - states: [shared-topic]
+      body: {Creations: [{ResourceType: 2, ResourceName: $topic, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3}]}
+
+- api: DeleteAcls
+  versions: 1-3
+  requests:
+    - states: [shared-topic]
+      body: {Filters: [*filter]}
+
+- api: DeleteRecords
+  versions: 0-2
+  requests:
+    - states: [own-topic, missing-topic, wrong-broker]
+      body: {TimeoutMs: 60000, Topics: [{Name: $topic, Partitions: [{Offset: 1}]}]}
+      values:
+        /Topics/0/Partitions/0/Offset: [3, 4]
+
+- api: AlterConfigs
+  versions: 0-2
+  requests:
+    - states: [own-topic, missing-topic]
+      body: {Resources: [{ResourceType: 2, ResourceName: $topic, Configs: [{Name: retention.bytes, Value: "1000000"}]}]}
+      # Kafka never responds.
+      skip: [Resources repeated]
+
+- api: IncrementalAlterConfigs
+  versions: 0-1
+  requests:
+    - states: [own-topic, missing-topic]
+      body: {Resources: [{ResourceType: 2, ResourceName: $topic, Configs: [{Name: retention.bytes, Value: "1000000"}]}]}
+      values:
+        /Resources/0/Configs/0/ConfigOperation: [1, 2, 3]
+        /Resources/0/Configs/0:
+          - {Name: cleanup.policy, ConfigOperation: 2, Value: compact}
+          - {Name: cleanup.policy, ConfigOperation: 3, Value: delete}
+
+- api: AlterPartitionReassignments
+  versions: 0-1
+  requests:
+    - states: [own-topic, missing-topic]
+      body: {Topics: [{Name: $topic, Partitions: [{Replicas: [2]}]}]}
+      values:
+        /Topics/0/Partitions/0/Replicas: [[1], [1, 2], [3, 2, 1]]
+      skip: *expired
+
+- api: CreatePartitions
+  versions: 0-3
+  requests:
+    - states: [own-topic, missing-topic]
+      body: {TimeoutMs: 60000, Topics: [{Name: $topic, Count: 3, Assignments: null}]}
+      values:
+        /Topics/0/Count: [1, 2]
+        /Topics/0/Assignments: [[{BrokerIds: [2]}], [{BrokerIds: [1, 2]}], [{BrokerIds: [1]}, {BrokerIds: [2]}]]
+      # Kafka's controller allocates all partitions of the maximum count, and runs out of memory.
+      skip: [TimeoutMs zero, TimeoutMs negative, TimeoutMs minimum, TimeoutMs unknown, Topics.Count maximum]
+
+- api: DeleteTopics
+  versions: 1-6
+  varies: [TopicId]
+  requests:
+    - states: [own-topic, missing-topic]
+      body: {TimeoutMs: 60000, TopicNames: [$topic], Topics: [{Name: $topic}]}
+      skip: *expired
+    - name: by id
+      versions: "6"
+      states: [own-topic, missing-topic]
+      body: {TimeoutMs: 60000, Topics: [{TopicId: $topic_id}]}
+      skip: *expired
+
+- api: CreateTopics
+  versions: 2-7
+  varies: [TopicId]
+  requests:
+    - states: [missing-topic, shared-topic]
+      body: {Topics: [{Name: $topic, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: retention.ms, Value: "60000"}]}]}
+      values:
+        /Topics/0/Name: [".", "..", a b, a/b, é, "$length:242", "$length:249", "$length:250"]
+      skip: &create-expired [timeoutMs zero, timeoutMs negative, timeoutMs minimum, timeoutMs unknown]
+    - name: assigned
+      states: [missing-topic]
+      body: {Topics: [{Name: $topic, NumPartitions: -1, ReplicationFactor: -1, Assignments: [{BrokerIds: [2]}]}]}
+      skip: *create-expired
+    - name: setting
+      versions: "7"
+      states: [missing-topic]
+      body: {validateOnly: true, Topics: [{Name: $topic, NumPartitions: 1, ReplicationFactor: 1, Configs: [{Name: retention.ms, Value: "1"}]}]}
+      values_only: true
+      values:
+        /Topics/0/Configs/0:
+          - {Name: cleanup.policy, Value: ""}
+          - {Name: cleanup.policy, Value: "compact"}
+          - {Name: cleanup.policy, Value: "compact,delete"}
+          - {Name: cleanup.policy, Value: "delete, compact"}
+          - {Name: cleanup.policy, Value: "Compact"}
+          - {Name: cleanup.policy, Value: "compress"}
+          - {Name: compression.gzip.level, Value: "0"}
+          - {Name: compression.gzip.level, Value: "9"}
+          - {Name: compression.lz4.level, Value: "17"}
+          - {Name: compression.lz4.level, Value: "18"}
+          - {Name: compression.type, Value: "lz4"}
+          - {Name: compression.type, Value: "uncompressed"}
+          - {Name: compression.type, Value: "LZ4"}
+          - {Name: compression.type, Value: "none"}
+          - {Name: compression.zstd.level, Value: "-5"}
+          - {Name: compression.zstd.level, Value: "23"}
+          - {Name: delete.retention.ms, Value: "0"}
+          - {Name: delete.retention.ms, Value: "-1"}
+          - {Name: file.delete.delay.ms, Value: "1000"}
+          - {Name: flush.messages, Value: "1"}
+          - {Name: flush.messages, Value: "0"}
+          - {Name: flush.ms, Value: "0"}
+          - {Name: follower.replication.throttled.replicas, Value: "*"}
+          - {Name: follower.replication.throttled.replicas, Value: "0:1,1:2"}
+          - {Name: follower.replication.throttled.replicas, Value: "x"}
+          - {Name: index.interval.bytes, Value: "0"}
+          - {Name: leader.replication.throttled.replicas, Value: "0:1"}
+          - {Name: local.retention.bytes, Value: "-2"}
+          - {Name: local.retention.bytes, Value: "1000"}
+          - {Name: local.retention.ms, Value: "-2"}
+          - {Name: local.retention.ms, Value: "1000"}
+          - {Name: local.retention.ms, Value: "-3"}
+          - {Name: max.compaction.lag.ms, Value: "60000"}
+          - {Name: max.compaction.lag.ms, Value: "0"}
+          - {Name: max.message.bytes, Value: "0"}
+          - {Name: max.message.bytes, Value: "1000"}
+          - {Name: max.message.bytes, Value: "20971520"}
+          - {Name: max.message.bytes, Value: "2147483647"}
+          - {Name: max.message.bytes, Value: "2147483648"}
+          - {Name: message.timestamp.after.max.ms, Value: "0"}
+          - {Name: message.timestamp.after.max.ms, Value: "9223372036854775807"}
+          - {Name: message.timestamp.before.max.ms, Value: "1000"}
+          - {Name: message.timestamp.before.max.ms, Value: "9223372036854775807"}
+          - {Name: message.timestamp.type, Value: "CreateTime"}
+          - {Name: message.timestamp.type, Value: "LogAppendTime"}
+          - {Name: message.timestamp.type, Value: "createtime"}
+          - {Name: min.cleanable.dirty.ratio, Value: "0.50"}
+          - {Name: min.cleanable.dirty.ratio, Value: "1"}
+          - {Name: min.cleanable.dirty.ratio, Value: "1e-2"}
+          - {Name: min.cleanable.dirty.ratio, Value: "1.1"}
+          - {Name: min.compaction.lag.ms, Value: "3600000"}
+          - {Name: min.insync.replicas, Value: "0"}
+          - {Name: min.insync.replicas, Value: "2"}
+          - {Name: min.insync.replicas, Value: "2147483647"}
+          - {Name: preallocate, Value: "False"}
+          - {Name: preallocate, Value: "true"}
+          - {Name: preallocate, Value: "yes"}
+          - {Name: remote.log.copy.disable, Value: "false"}
+          - {Name: remote.log.delete.on.disable, Value: "true"}
+          - {Name: remote.storage.enable, Value: "false"}
+          - {Name: remote.storage.enable, Value: "true"}
+          - {Name: retention.bytes, Value: "-5"}
+          - {Name: retention.bytes, Value: "0"}
+          - {Name: retention.bytes, Value: "9223372036854775807"}
+          - {Name: retention.ms, Value: "-2"}
+          - {Name: retention.ms, Value: "-1"}
+          - {Name: retention.ms, Value: "0"}
+          - {Name: retention.ms, Value: " 1000 "}
+          - {Name: retention.ms, Value: "+5"}
+          - {Name: retention.ms, Value: "1d"}
+          - {Name: retention.ms, Value: "9223372036854775807"}
+          - {Name: segment.bytes, Value: "1048575"}
+          - {Name: segment.bytes, Value: "1048576"}
+          - {Name: segment.bytes, Value: "2147483647"}
+          - {Name: segment.index.bytes, Value: "3"}
+          - {Name: segment.index.bytes, Value: "41943040"}
+          - {Name: segment.jitter.ms, Value: "1000"}
+          - {Name: segment.ms, Value: "0"}
+          - {Name: segment.ms, Value: "1"}
+          - {Name: segment.ms, Value: "10000"}
+          - {Name: segment.ms, Value: "9223372036854775807"}
+          - {Name: unclean.leader.election.enable, Value: "FALSE"}
+          - {Name: unclean.leader.election.enable, Value: "true"}
+          - {Name: message.format.version, Value: "2.8"}

@@ -1,0 +1,196 @@
+//! Sends the cases of one API to a cluster.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use headwater_wait::observe;
+use serde_json::{Value, json};
+
+use crate::api::Api;
+use crate::case::{Case, cases};
+use crate::client::{BROKERS, Client, LEADER, SHARED_TOPIC, WRITTEN_TOPIC, wait};
+use crate::connection::Connection;
+use crate::observation::{Normalizer, Observation, prefixed};
+use crate::state::{Fixture, State};
+
+const THREADS: u64 = 8;
+/// The outcome of a case that timed out or could not be prepared. It is never permitted.
+pub(crate) const PANICKED: &str = "the test panicked";
+
+/// By the name and version of the case.
+pub(crate) type Observations = BTreeMap<(String, i16), Observation>;
+
+pub(crate) struct Runner {
+    ports: Vec<u16>,
+    next_number: AtomicUsize,
+    has_coordinators: bool,
+}
+
+impl Runner {
+    /// `ports` are those of the brokers of a new cluster, in the order of their ids.
+    pub(crate) fn new(ports: Vec<u16>) -> Runner {
+        let mut client = Client::new(&ports);
+        for broker in 1..=BROKERS {
+            wait().until_blocking("all brokers are known", || {
+                let mut metadata = client.call(broker, "Metadata", 9, &json!({}));
+                observe(metadata["Brokers"].take(), |it| {
+                    it.as_array().unwrap().len() == ports.len()
+                })
+            });
+        }
+        // Kafka fetches its first block of producer ids on demand.
+        client.succeed(
+            LEADER,
+            "InitProducerId",
+            4,
+            &json!({"TransactionalId": null}),
+        );
+        client.create_topic(SHARED_TOPIC);
+        client.create_topic(WRITTEN_TOPIC);
+        Runner {
+            ports,
+            next_number: AtomicUsize::new(1),
+            has_coordinators: false,
+        }
+    }
+
+    pub(crate) fn run(&mut self, api: &Api) -> Observations {
+        let cases = cases(api);
+        // Not earlier, or Kafka's offsets topic would be among all topics.
+        if !self.has_coordinators && cases.iter().any(|case| case.state.has_group()) {
+            Client::new(&self.ports).load_coordinators();
+            self.has_coordinators = true;
+        }
+        // Cases with the same change can meet, as in the group with the empty id. They run in order on one thread.
+        let mut lanes: BTreeMap<u64, Vec<&Case>> = BTreeMap::new();
+        for case in &cases {
+            let mut hasher = DefaultHasher::new();
+            case.change.hash(&mut hasher);
+            let lane = hasher.finish() % THREADS;
+            lanes.entry(lane).or_default().push(case);
+        }
+        let run_lane = |lane: Vec<&Case>| {
+            let mut client = Client::new(&self.ports);
+            let run = |case: &Case| {
+                let number = self.next_number.fetch_add(1, Ordering::Relaxed);
+                let run = AssertUnwindSafe(|| run_case(&mut client, api, case, number));
+                let observation = catch_unwind(run).unwrap_or_else(|_| {
+                    eprintln!("in {} v{}, {}", api.name, case.version, case.name);
+                    Observation::from([("outcome".to_owned(), json!(PANICKED))])
+                });
+                ((case.name.clone(), case.version), observation)
+            };
+            lane.into_iter().map(run).collect::<Vec<_>>()
+        };
+        let observations: Observations = std::thread::scope(|scope| {
+            let lanes = lanes.into_values();
+            let threads: Vec<_> = lanes.map(|it| scope.spawn(|| run_lane(it))).collect();
+            let results = threads.into_iter().map(|thread| thread.join().unwrap());
+            results.flatten().collect()
+        });
+        assert_eq!(observations.len(), cases.len(), "names are unique");
+        observations
+    }
+}
+
+fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Observation {
+    let mut fixture = Fixture::prepare(client, case.state, number);
+    let body = fixture.resolve(&case.body);
+    let group = case.state.has_group().then(|| {
+        let pointers = [
+            "/GroupId",
+            "/Groups/0/GroupId",
+            "/Groups/0",
+            "/GroupsNames/0",
+        ];
+        let named = pointers.iter().find_map(|it| body.pointer(it));
+        let group = named.cloned();
+        let group = group.unwrap_or_else(|| fixture.resolve(&json!("$group")));
+        group.as_str().unwrap().to_owned()
+    });
+    let home = group.as_ref().map_or(LEADER, |it| client.coordinator(it));
+    let broker = match case.state {
+        State::WrongBroker | State::WrongCoordinator => home % BROKERS + 1,
+        _ => home,
+    };
+    let outcome = exchange(client, broker, api, case.version, &body);
+    let ports = client.ports.clone();
+    let normalize = |api, version, response: &Value| {
+        let normalizer = Normalizer {
+            api,
+            version,
+            fixture: &fixture,
+            ports: &ports,
+        };
+        normalizer.normalize(response)
+    };
+    let mut observation = match outcome {
+        Ok(response) => normalize(api, case.version, &response),
+        Err(outcome) => Observation::from([("outcome".to_owned(), json!(outcome))]),
+    };
+    if let Some(group) = group.filter(|_| api.spec.changes_group) {
+        let described = client.describe_group(home, &group);
+        observation.insert("then.State".to_owned(), described["GroupState"].clone());
+        observation.insert("then.Members".to_owned(), json!(members(&described)));
+        let all = json!({"GroupId": group, "Topics": null});
+        let offsets = client.call(home, "OffsetFetch", 7, &all);
+        let offsets = normalize(Api::named("OffsetFetch"), 7, &offsets);
+        observation.extend(prefixed("then.", offsets));
+    }
+    observation
+}
+
+/// The response, or what happens instead.
+fn exchange(
+    client: &mut Client,
+    broker: i64,
+    api: &Api,
+    version: i16,
+    body: &Value,
+) -> Result<Value, &'static str> {
+    const CLOSED: &str = "connection closed";
+    let joined_group = body["GroupId"].as_str().filter(|_| api.name == "JoinGroup");
+    let before = joined_group.map(|group| members(&client.describe_group(broker, group)));
+    let mut connection = client.take(broker);
+    connection.send(api, version, body);
+    if body["Acks"] == 0 {
+        let probe = Api::named("ApiVersions");
+        connection.send(probe, 0, &json!({}));
+        return Err(connection
+            .receive(probe, 0)
+            .map_or(CLOSED, |_| "no response"));
+    }
+    if let Some((group, before @ 1..)) = joined_group.zip(before)
+        && waits_for_others(client, broker, group, before, &connection)
+    {
+        return Err("waits for the other members");
+    }
+    let response = connection.receive(api, version).ok_or(CLOSED)?;
+    client.put_back(broker, connection);
+    Ok(response)
+}
+
+/// Whether a JoinGroup request has added a member, rather than got a response.
+fn waits_for_others(
+    client: &mut Client,
+    coordinator: i64,
+    group: &str,
+    members_before: usize,
+    connection: &Connection,
+) -> bool {
+    wait().until_blocking("a response or a new member", || {
+        match connection.is_readable() {
+            true => Some(false),
+            false => {
+                let members = members(&client.describe_group(coordinator, group));
+                (members > members_before).then_some(true)
+            }
+        }
+    })
+}
+
+fn members(group: &Value) -> usize {
+    group["Members"].as_array().unwrap().len()
+}

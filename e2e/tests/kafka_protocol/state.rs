@@ -1,0 +1,195 @@
+//! The states in which requests are sent, and the placeholders that they define.
+
+use std::fmt;
+
+use headwater_wait::observe;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::api::Api;
+use crate::batch;
+use crate::client::{
+    ASSIGNMENT, Client, SHARED_TOPIC, SUBSCRIPTION, WRITTEN_TOPIC, is_success, join_request, wait,
+};
+use crate::codec::to_hex;
+use crate::connection::Connection;
+use crate::schema::complete;
+
+/// The group instance id in [`State::StaticGroup`].
+const INSTANCE: &str = "instance";
+
+#[derive(Clone, Copy, PartialEq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum State {
+    SharedTopic,
+    WrittenTopic,
+    /// A topic that only this case uses.
+    OwnTopic,
+    MissingTopic,
+    /// The request goes to a broker that does not lead the written topic.
+    WrongBroker,
+    MissingGroup,
+    /// Has a committed offset, like all of the following, and never had a member.
+    EmptyGroup,
+    /// Its only member has left.
+    AbandonedGroup,
+    /// Its only member has joined and not yet sent SyncGroup.
+    CompletingGroup,
+    StableGroup,
+    /// Stable, with a static member.
+    StaticGroup,
+    /// A second member waits for the first to join again.
+    RebalancingGroup,
+    /// The request goes to a broker that does not coordinate the group.
+    WrongCoordinator,
+}
+
+impl fmt::Display for State {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(json!(self).as_str().unwrap())
+    }
+}
+
+impl State {
+    pub(crate) fn has_group(self) -> bool {
+        use State::*;
+        !matches!(
+            self,
+            SharedTopic | WrittenTopic | OwnTopic | MissingTopic | WrongBroker
+        )
+    }
+}
+
+/// The prepared state of one case.
+pub(crate) struct Fixture {
+    /// Makes names unique.
+    number: usize,
+    /// Placeholders and their values.
+    bindings: Vec<(String, Value)>,
+    /// The connection of the second member in [`State::RebalancingGroup`].
+    waiting_member: Option<Connection>,
+}
+
+impl Fixture {
+    pub(crate) fn prepare(client: &mut Client, state: State, number: usize) -> Fixture {
+        let mut fixture = Fixture {
+            number,
+            bindings: Vec::new(),
+            waiting_member: None,
+        };
+        let own = format!("topic-{number}");
+        let mut existing = |name: &str| {
+            let topics = json!({"Topics": [{"Name": name}]});
+            let mut response = client.call(1, "Metadata", 10, &topics);
+            (name.to_owned(), response["Topics"][0]["TopicId"].take())
+        };
+        let (topic, id) = match state {
+            State::OwnTopic => (own.clone(), client.create_topic(&own)),
+            State::MissingTopic => (own, json!(format!("{:032x}", 1 << 40 | number))),
+            State::WrittenTopic | State::WrongBroker => existing(WRITTEN_TOPIC),
+            State::SharedTopic => existing(SHARED_TOPIC),
+            _ => (SHARED_TOPIC.to_owned(), Value::Null),
+        };
+        fixture.bind("$topic", json!(topic));
+        fixture.bind("$topic_id", id);
+        fixture.bind("$group", json!(format!("group-{number}")));
+        fixture.bind("$member", json!("absent-member"));
+        fixture.bind("$generation", json!(1));
+        fixture.bind("$instance", json!(null));
+        fixture.prepare_group(client, state);
+        fixture
+    }
+
+    fn prepare_group(&mut self, client: &mut Client, state: State) {
+        if !state.has_group() || matches!(state, State::MissingGroup | State::WrongCoordinator) {
+            return;
+        }
+        let group = format!("group-{}", self.number);
+        let coordinator = client.coordinator(&group);
+        client.commit_without_member(coordinator, &group);
+        if state == State::EmptyGroup {
+            return;
+        }
+        let mut call = |api, version, body: Value| {
+            let response = client.call(coordinator, api, version, &body);
+            assert!(is_success(&response), "{api}: {response}");
+            response
+        };
+        // Before version 4, and with an instance id, one request is enough to join.
+        let instance = (state == State::StaticGroup).then_some(INSTANCE);
+        let version = instance.map_or(3, |_| 5);
+        let joined = call("JoinGroup", version, join_request(&group, instance));
+        let (member, generation) = (&joined["MemberId"], &joined["GenerationId"]);
+        self.bind("$member", member.clone());
+        self.bind("$generation", generation.clone());
+        self.bind("$instance", json!(instance));
+        if state == State::CompletingGroup {
+            return;
+        }
+        let sync = json!({"GroupId": group, "GenerationId": generation, "MemberId": member,
+            "Assignments": [{"MemberId": member, "Assignment": ASSIGNMENT}]});
+        call("SyncGroup", 3, sync);
+        if state == State::AbandonedGroup {
+            call(
+                "LeaveGroup",
+                2,
+                json!({"GroupId": group, "MemberId": member}),
+            );
+        }
+        if state == State::RebalancingGroup {
+            let (api, mut second) = (Api::named("JoinGroup"), client.connect(coordinator));
+            let join = complete(&api.request.fields, 3, &join_request(&group, None));
+            second.send(api, 3, &join);
+            self.waiting_member = Some(second);
+            wait().until_blocking("the group rebalances", || {
+                let group = client.describe_group(coordinator, &group);
+                observe(group, |it| it["GroupState"] == "PreparingRebalance")
+            });
+        }
+    }
+
+    fn bind(&mut self, placeholder: &str, value: Value) {
+        self.bindings.retain(|(name, _)| name != placeholder);
+        self.bindings.push((placeholder.to_owned(), value));
+    }
+
+    /// Replaces the placeholders in a request.
+    pub(crate) fn resolve(&mut self, value: &Value) -> Value {
+        match value {
+            Value::Array(items) => items.iter().map(|it| self.resolve(it)).collect(),
+            Value::Object(fields) => {
+                let fields = fields.iter();
+                let fields = fields.map(|(name, value)| (name.clone(), self.resolve(value)));
+                fields.collect()
+            }
+            Value::String(text) if text.starts_with('$') => self.value_of(text),
+            other => other.clone(),
+        }
+    }
+
+    fn value_of(&mut self, placeholder: &str) -> Value {
+        if let Some((_, value)) = self.bindings.iter().find(|it| it.0 == placeholder) {
+            return value.clone();
+        }
+        let number = self.number;
+        let text = match placeholder.split_once(':').unwrap_or((placeholder, "")) {
+            ("$subscription", _) => SUBSCRIPTION.to_owned(),
+            ("$assignment", _) => ASSIGNMENT.to_owned(),
+            ("$batch", name) => to_hex(&batch::named(name, 1 << 40 | number as i64)),
+            ("$unknown", _) => format!("unknown-{number}"),
+            ("$unknown_id", _) => format!("{:032x}", 1 << 41 | number),
+            ("$length", length) => format!("{number:x<0$}", length.parse().unwrap()),
+            _ => panic!("no placeholder {placeholder}"),
+        };
+        self.bind(placeholder, json!(text));
+        json!(text)
+    }
+
+    /// The placeholder of a string in a response, if the string differs between runs.
+    pub(crate) fn placeholder_of(&self, value: &Value) -> Option<&str> {
+        let varies = |name: &str| !matches!(name, "$subscription" | "$assignment" | "$instance");
+        let mut bindings = self.bindings.iter().filter(|(name, _)| varies(name));
+        let bound = bindings.find(|(_, bound)| value.is_string() && bound == value);
+        bound.map(|(name, _)| name.as_str())
+    }
+}
