@@ -46,7 +46,7 @@ pub use startup::{Running, start, start_with_authorizer};
 
 use crate::config::Settings;
 
-/// Runs a broker until `shutdown` is done or its data directory fails.
+/// Runs a broker until `shutdown` is done or its data directory fails. The caller is expected to exit then.
 ///
 /// # Errors
 /// When the data directory cannot be opened, an address cannot be listened on, or the data
@@ -63,5 +63,5 @@ pub async fn run(settings: Settings, shutdown: impl Future<Output = ()>) -> anyh
         () = &mut shutdown => {}
         _ = failure.wait_for(Option::is_some) => {}
     }
-    broker.stop().await
+    broker.stop_for_exit().await
 }

@@ -437,5 +437,5 @@ pub const DIRECTORY_WAIT: Duration = Duration::from_secs(120);
 /// How often it looks.
 pub const DIRECTORY_LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How long a stop waits for threads that are about to end to let go of the data directory.
-pub const RELEASE_WAIT: Duration = Duration::from_secs(2);
+/// Wait of an embedded broker's stop for its last threads to release the data directory. They may be starved of CPU.
+pub const RELEASE_WAIT: Duration = Duration::from_secs(30);

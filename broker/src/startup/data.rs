@@ -5,7 +5,7 @@ mod tests;
 
 use std::collections::HashSet;
 use std::io;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Instant;
 
 use anyhow::Context as _;
@@ -49,7 +49,7 @@ pub(super) struct Data {
     pub(super) metadata: MetadataHandle,
     pub(super) replication: Replication,
     pub(super) findings: Findings,
-    pub(super) disk: Weak<dyn Disk>,
+    pub(super) disk: Arc<dyn Disk>,
 }
 
 /// What replicas here ask of other brokers and of the metadata.
@@ -317,6 +317,6 @@ fn open_all(
         metadata,
         replication,
         findings,
-        disk: Arc::downgrade(&disk),
+        disk,
     })
 }

@@ -1,7 +1,7 @@
 //! A broker in this process, and its clean stop.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
@@ -84,8 +84,8 @@ pub struct Running {
     pub(super) broker: Arc<Broker>,
     pub(super) identity: Arc<Mutex<Identity>>,
     pub(super) process: Process,
-    /// To see when nobody holds the data directory any more.
-    pub(super) disk: Weak<dyn Disk>,
+    /// Dropping the last reference unlocks the data directory.
+    pub(super) disk: Arc<dyn Disk>,
 }
 
 impl Running {
@@ -124,17 +124,38 @@ impl Running {
         self.broker.storage.failure()
     }
 
-    /// Stops: clients are told, what is in flight is answered, everything is synced and closed.
+    /// Stops as [`Running::stop_for_exit`] does, and unlocks the data directory for the next start. A clone of
+    /// [`Running::facade`] or an unresponsive connection keeps it locked, and delays the return by up to [`RELEASE_WAIT`].
+    ///
+    /// # Errors
+    /// As [`Running::stop_for_exit`].
+    pub async fn stop(self) -> anyhow::Result<()> {
+        // The last reference must be this one: another thread would unlock only after the count has dropped.
+        let disk = self.disk.clone();
+        let result = self.stop_for_exit().await;
+        let released = async {
+            while Arc::strong_count(&disk) > 1 {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+        };
+        if tokio::time::timeout(RELEASE_WAIT, released).await.is_err() {
+            tracing::warn!("the data directory is still in use, and stays locked");
+        }
+        result
+    }
+
+    /// Notifies clients, completes requests in flight, then syncs and closes the logs. The data directory may stay locked
+    /// until the process exits.
     ///
     /// # Errors
     /// When the data directory has failed, before or now; the next start recovers.
-    pub async fn stop(self) -> anyhow::Result<()> {
+    pub async fn stop_for_exit(self) -> anyhow::Result<()> {
         let started = Instant::now();
         let Running {
             broker,
             identity,
             process,
-            disk,
+            ..
         } = self;
         process.waits("the broker is about to stop");
         process
@@ -165,18 +186,6 @@ impl Running {
         result.context("closing the log; the next start recovers it")?;
         let wall_ms = broker.clock.now().wall_ms;
         tokio::task::spawn_blocking(move || identity.lock().mark_clean(wall_ms)).await??;
-        // Whoever starts on the directory next finds it unlocked, once the last thread is gone.
-        drop(broker);
-        let released = async {
-            while disk.strong_count() > 0 {
-                tokio::time::sleep(Duration::from_millis(1)).await;
-            }
-        };
-        if tokio::time::timeout(RELEASE_WAIT, released).await.is_err() {
-            tracing::warn!(
-                "something still holds the data directory; the end of the process frees it"
-            );
-        }
         tracing::info!(elapsed_ms = started.elapsed().as_millis() as u64, "stopped");
         Ok(())
     }

@@ -255,7 +255,7 @@ async fn an_operator_that_has_vanished_does_not_hold_up_a_stop() {
 
     let running = starting.broker.await.unwrap().unwrap();
     // The keepalive would notice after half a minute.
-    let stopped = tokio::time::timeout(Duration::from_secs(10), running.stop()).await;
+    let stopped = tokio::time::timeout(Duration::from_secs(10), running.stop_for_exit()).await;
     stopped.expect("the grace of 1 s has passed").unwrap();
 }
 

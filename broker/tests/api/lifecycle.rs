@@ -37,6 +37,19 @@ async fn a_directory_in_use_is_refused_by_name() {
 }
 
 #[tokio::test]
+async fn a_stop_unlocks_the_directory_although_a_thread_is_late() {
+    let Harness { dir, broker, .. } = Harness::start().await;
+    let held = broker.facade().clone();
+    std::thread::spawn(move || {
+        // The injected fault: a thread that gets no CPU.
+        std::thread::sleep(std::time::Duration::from_secs(4));
+        drop(held);
+    });
+    broker.stop().await.unwrap();
+    OsDisk::open(dir.path()).unwrap();
+}
+
+#[tokio::test]
 async fn an_unformed_directory_says_how_to_form_it() {
     let dir = tempfile::tempdir().unwrap();
     let error = start_broker(dir.path(), &[("form", "false")])

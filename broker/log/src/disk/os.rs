@@ -24,7 +24,7 @@ const SLICES_PER_WRITE_MAX: usize = 1024;
 pub struct OsDisk {
     root: PathBuf,
     /// Holds the lock; the kernel releases it when the process dies, however it dies.
-    _lock: Option<File>,
+    lock: Option<File>,
 }
 
 impl OsDisk {
@@ -35,7 +35,7 @@ impl OsDisk {
         match retry_on_intr(|| rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive)) {
             Ok(()) => Ok(OsDisk {
                 root,
-                _lock: Some(lock),
+                lock: Some(lock),
             }),
             Err(Errno::WOULDBLOCK) => Err(io::Error::new(
                 io::ErrorKind::ResourceBusy,
@@ -53,13 +53,22 @@ impl OsDisk {
     pub fn open_shared(root: &Path) -> io::Result<OsDisk> {
         Ok(OsDisk {
             root: make_root(root)?,
-            _lock: None,
+            lock: None,
         })
     }
 
     fn at(&self, path: &Path) -> io::Result<PathBuf> {
         check_path(path)?;
         Ok(self.root.join(path))
+    }
+}
+
+impl Drop for OsDisk {
+    fn drop(&mut self) {
+        // Closing is not enough: a child process shares the lock between its fork and its exec.
+        if let Some(lock) = &self.lock {
+            let _ = rustix::fs::flock(lock, FlockOperation::Unlock);
+        }
     }
 }
 
@@ -329,6 +338,15 @@ mod tests {
             )
         );
         drop(first);
+        OsDisk::open(dir.path()).unwrap();
+    }
+
+    #[test]
+    fn a_descriptor_that_a_child_inherited_does_not_keep_the_lock() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = OsDisk::open(dir.path()).unwrap();
+        let _inherited = disk.lock.as_ref().unwrap().try_clone().unwrap();
+        drop(disk);
         OsDisk::open(dir.path()).unwrap();
     }
 

@@ -109,7 +109,7 @@ impl LocalBroker {
 
     /// Syncs and closes everything.
     pub(super) async fn stop(self) -> Outcome {
-        let stopped = tokio::time::timeout(STOP_MAX, self.running.stop()).await;
+        let stopped = tokio::time::timeout(STOP_MAX, self.running.stop_for_exit()).await;
         let why = match stopped {
             Ok(Ok(())) => return Ok(()),
             Ok(Err(error)) => format!("{error:#}"),
