@@ -18,8 +18,8 @@ const PREFACE: &str = include_str!("licenses/preface.txt");
 const APACHE_2: &str = include_str!("../../LICENSE");
 const KAFKA_README: &str = include_str!("../../proto/kafka/definitions/README.md");
 
-/// Packages whose programs are released.
-const RELEASED: [&str; 3] = ["headwater-cli", "headwater-broker", "headwater-operator"];
+/// Package of the released binary, which links the broker and the operator.
+const RELEASED: &str = "headwater-cli";
 
 /// Locations of glibc's licence texts on Debian, Fedora and their derivatives.
 const GLIBC_FILES: [&str; 4] = [
@@ -117,14 +117,11 @@ fn cargo(arguments: &[&str]) -> Result<String> {
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// Names and versions in the trees of [`RELEASED`]. `cargo tree` separates trees by an empty line.
+/// Names and versions in the tree of [`RELEASED`]. `cargo tree` separates trees by an empty line.
 fn linked(trees: &str) -> BTreeSet<(&str, &str)> {
     trees
         .split("\n\n")
-        .filter(|tree| {
-            tree.split_once(' ')
-                .is_some_and(|(root, _)| RELEASED.contains(&root))
-        })
+        .filter(|tree| tree.split(' ').next() == Some(RELEASED))
         .flat_map(str::lines)
         .filter_map(|line| {
             let mut words = line.split(' ');

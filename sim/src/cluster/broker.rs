@@ -79,9 +79,7 @@ pub(super) struct Process {
     pub(super) identity: Identity,
     pub(super) incarnation: IncarnationId,
     pub(super) quorum: Quorum,
-    /// When it sent the last message that the quorum has surely got, by its own clock.
-    pub(super) confirmed_ms: u64,
-    /// The highest `confirmed_ms` so far. That one drops to 0 in an election.
+    /// Send time of the last message that the quorum has confirmed, by its own clock. An election does not reset it.
     pub(super) last_confirmed_ms: u64,
     pub(super) lease_ms: u64,
     /// A newer image is to be carried out.
@@ -280,7 +278,6 @@ impl Simulation {
             identity,
             incarnation,
             quorum: quorum.expect("what was promised can be read"),
-            confirmed_ms: 0,
             last_confirmed_ms: 0,
             lease_ms: 0,
             has_news: false,

@@ -27,8 +27,8 @@ impl Simulation {
         let outputs = outputs.expect("the disk is well");
         let status = process.quorum.status(&context);
         process.lease_ms = status.lease_ms.unwrap_or(0);
-        process.confirmed_ms = status.confirmed_ms.unwrap_or(0);
-        process.last_confirmed_ms = process.last_confirmed_ms.max(process.confirmed_ms);
+        let confirmed_ms = status.confirmed_ms.unwrap_or(0);
+        process.last_confirmed_ms = process.last_confirmed_ms.max(confirmed_ms);
         let informed_ms = status.informed_ms.map(|ms| process.started_ms + ms - 1);
         let image = process.quorum.image().clone();
         if !Arc::ptr_eq(&before, &image) {

@@ -186,13 +186,16 @@ impl LocalLog {
         }
     }
 
-    /// Drops every record and goes on at `local_start`, at or after the end. Blocking.
+    /// Drops every record and continues at `local_start`. Blocking.
     pub(super) fn begin_anew(
         &mut self,
         log_start: Offset,
         local_start: Offset,
         producers: &[u8],
     ) -> Result<(), LogError> {
+        if self.log.end() > local_start {
+            self.log.truncate(local_start)?;
+        }
         match local_start == self.log.end() {
             true => self.log.drop_all(log_start, producers)?,
             false => self.log.begin_anew(log_start, local_start, producers)?,

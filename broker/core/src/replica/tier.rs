@@ -116,9 +116,6 @@ impl LocalLog {
         if !self.is_behind_tier() || self.failed {
             return Ok(());
         }
-        if self.log.end() > self.in_tier.end {
-            self.log.truncate(self.in_tier.end)?;
-        }
         self.begin_anew(self.in_tier.start, self.in_tier.end, &[])?;
         self.conflicts_with_tier = false;
         Ok(())

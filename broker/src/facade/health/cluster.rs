@@ -39,11 +39,10 @@ impl Broker {
 
     fn unverified_leaders(&self, image: &Image) -> Option<Finding> {
         let own = self.identity.broker_id;
-        let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
         let affected = Affected::find(image, |topic, index, partition| {
             partition.isr == [own]
                 && !partition.eligible.is_empty()
-                && partition.eligible.iter().all(is_down)
+                && partition.eligible.iter().all(|id| is_down(image, *id))
                 && (self.published(topic, index)).is_some_and(|it| it.unverified.is_some())
         })?;
         let fault = format!(
@@ -52,6 +51,10 @@ impl Broker {
         );
         Some(affected.finding(Reason::LeaderUnverified, &fault))
     }
+}
+
+fn is_down(image: &Image, id: BrokerId) -> bool {
+    image.broker(id).is_none_or(|broker| broker.fenced)
 }
 
 fn fenced(broker: &Registered) -> Finding {
@@ -115,18 +118,14 @@ fn too_few_in_sync(image: &Image) -> Option<Finding> {
 }
 
 fn replication(image: &Image) -> impl Iterator<Item = Finding> {
-    let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
     let behind = Affected::find(image, |topic, _, partition| {
         let replicas = partition.final_replicas();
-        let awaits_broker = |id: &BrokerId| !partition.isr.contains(id) && is_down(id);
+        let awaits_broker = |id: &BrokerId| !partition.isr.contains(id) && is_down(image, *id);
         partition.leader.is_some()
             && (partition.isr.len() < replicas.len() || replicas.iter().any(awaits_broker))
             && !has_too_few(topic, partition)
     });
-    let staying = image
-        .brokers()
-        .filter(|it| it.duty != Duty::Leaving)
-        .count();
+    let staying = image.staying_brokers().count();
     // The groups topic grows by itself.
     let short = Affected::find(image, |topic, _, partition| {
         let factor = topic.replication_factor as usize;
@@ -201,9 +200,8 @@ impl<'a> Affected<'a> {
     }
 
     fn remedy(&self, image: &Image) -> String {
-        let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
-        let (down, live): (BTreeSet<_>, BTreeSet<_>) =
-            self.out_of_sync.iter().copied().partition(is_down);
+        let (down, live): (BTreeSet<BrokerId>, _) =
+            self.out_of_sync.iter().partition(|id| is_down(image, **id));
         if !down.is_empty() {
             return format!("bring back {}; see BROKER_FENCED", brokers(&down));
         }

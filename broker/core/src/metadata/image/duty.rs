@@ -41,7 +41,7 @@ impl Image {
     }
 
     /// The brokers that are not about to leave.
-    pub(super) fn staying_brokers(&self) -> impl Iterator<Item = &Broker> {
+    pub fn staying_brokers(&self) -> impl Iterator<Item = &Broker> {
         let brokers = self.brokers.values();
         brokers.filter(|broker| broker.duty != Duty::Leaving)
     }
