@@ -2,9 +2,10 @@
 
 use headwater_e2e::{Broker, headwater};
 use headwater_wait::observe;
+use serde_json::json;
 
 use crate::fixture::{WAIT, health, json, run, start, wait_until_live};
-use crate::no_loss::{consume, copy, produce, wait_for_isr};
+use crate::no_loss::{consume, copy, partition, produce, wait_for_isr};
 
 fn assert_nothing_is_lost(brokers: &[Broker], records: usize) {
     wait_for_isr(&brokers[0], &[1, 2, 3]);
@@ -61,6 +62,51 @@ fn a_damaged_journal_reports_no_loss_once_the_replicas_have_caught_up() {
     assert_nothing_is_lost(&brokers, 5);
 }
 
+/// Changes the boot id in the identity file of a killed broker, so that its next start assumes a power cut.
+fn change_boot_id(broker: &Broker) {
+    let boot_id = std::fs::read("/proc/sys/kernel/random/boot_id").unwrap();
+    let boot_id = boot_id.trim_ascii();
+    let path = broker.data_dir().join("identity");
+    let mut bytes = std::fs::read(&path).unwrap();
+    let position = bytes.windows(boot_id.len()).position(|it| it == boot_id);
+    bytes[position.unwrap()] ^= 1;
+    let checksum = crc32c::crc32c_append(crc32c::crc32c(&bytes[..16]), &bytes[20..]);
+    bytes[16..20].copy_from_slice(&checksum.to_le_bytes());
+    std::fs::write(path, bytes).unwrap();
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn a_power_cut_of_one_replica_reports_no_loss_if_another_was_only_killed() {
+    let (mut brokers, _secret) = start(3, &[]);
+    run(
+        &brokers[0],
+        "topic create t --partitions 1 --replication-factor 2 --durability replicated",
+    );
+    run(&brokers[0], "cluster move t 0 --to 2,3 --yes --wait");
+    wait_for_isr(&brokers[0], &[2, 3]);
+    produce(&brokers[0], "one", 10, "");
+    brokers.iter_mut().for_each(|broker| _ = broker.kill());
+    change_boot_id(&brokers[2]);
+
+    // Broker 3 reports its log end while the partition waits for broker 2.
+    std::thread::scope(|scope| {
+        for broker in brokers.iter_mut().step_by(2) {
+            scope.spawn(|| broker.restart());
+        }
+    });
+    WAIT.until_blocking("the partition has no leader", || {
+        observe(health(&brokers[2]), |it| it.contains("NO_LEADER"))
+    });
+    assert_eq!(partition(&brokers[2])["in_sync_replicas"], json!([2]));
+    brokers[1].restart();
+    wait_for_isr(&brokers[0], &[2, 3]);
+    assert_eq!(consume(&brokers[0]).len(), 10);
+    for report in brokers.iter().map(health) {
+        assert!(!report.contains("DATA_LOSS"), "{report}");
+    }
+}
+
 #[test]
 #[ignore = "needs three broker processes, and is slow"]
 fn a_lost_quorum_does_not_count_as_a_blocked_upload() {
@@ -114,4 +160,58 @@ fn the_remedy_for_a_dead_broker_that_leaves_names_the_next_step() {
         report.contains("then run `headwater broker replace 3 --wait`"),
         "{report}"
     );
+}
+
+mod long {
+    use std::collections::VecDeque;
+
+    use headwater_client::{Client, GroupConsumer, Position, Record};
+    use headwater_e2e::Broker;
+    use headwater_wait::{Wait, observe};
+
+    use crate::fixture::{health, run};
+
+    async fn join(client: &Client, group: &str) -> GroupConsumer {
+        let builder = client.group(group).topic("t").start(Position::Earliest);
+        builder.build().await.unwrap()
+    }
+
+    async fn append(client: &Client) {
+        let records = vec![Record::default()];
+        client.append("t", 0, None, records).await.unwrap();
+    }
+
+    /// A broker sees a group for the first time when the group is new, or when its coordinator has moved there. Here that
+    /// happens every few seconds, so also just before a window ends.
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs a broker process, and the five minutes of one window of group findings"]
+    async fn a_group_that_keeps_committing_is_not_stuck_at_a_new_coordinator() {
+        let broker = Broker::start();
+        run(&broker, "topic create t --partitions 1");
+        let client = broker.client().await;
+        append(&client).await;
+        // The finding about this group shows that the window has ended.
+        let _resident = join(&client, "restless").await;
+        let (mut members, mut groups) = (VecDeque::new(), 0);
+        let round = async || {
+            join(&client, "restless").await.close().await.unwrap();
+            groups += 1;
+            members.push_back(join(&client, &format!("group-{groups}")).await);
+            if members.len() > 8 {
+                members.pop_front().unwrap().close().await.unwrap();
+            }
+            for member in &mut members {
+                member.next_batch().await.unwrap();
+            }
+            // Every group lags by this record until the next round.
+            append(&client).await;
+            for member in &mut members {
+                member.commit().await.unwrap();
+            }
+            observe(health(&broker), |it| it.contains("GROUP_RESTLESS"))
+        };
+        let wait = Wait::seconds(400).every_ms(3_000);
+        let report = wait.until("the first window ends", round).await;
+        assert!(!report.contains("GROUP_STUCK"), "{report}");
+    }
 }
