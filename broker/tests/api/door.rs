@@ -164,7 +164,12 @@ async fn a_subscription_and_a_group_get_records_of_all_leaders_by_one_broker() {
     let mut members = Vec::new();
     for (number, harness) in brokers.iter().enumerate() {
         let group = format!("g{number}");
-        members.push(Member::join(harness, open(&group, &topics)).await.unwrap());
+        // These members send no periodic heartbeats.
+        let open = v1::ConsumeOpen {
+            session_timeout_ms: 600_000,
+            ..open(&group, &topics)
+        };
+        members.push(Member::join(harness, open).await.unwrap());
     }
     for topic in topics {
         brokers[0].produce(topic, 0, &["a", "b"]).await;

@@ -9,7 +9,8 @@ use headwater_broker::auth::Principal;
 use headwater_broker::findings::FindingReason;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::{Partition, REPAIR_LEVEL, Topic};
-use headwater_log::Log;
+use headwater_log::{Journal, Log, OsDisk};
+use headwater_wait::Wait;
 
 use super::cluster::{empty, lose_power, own, start, votes, wait};
 use super::old_data::{copy, fixture};
@@ -61,7 +62,7 @@ fn segment(harness: &Harness) -> PathBuf {
 /// Changes one byte of the second value. Whether the file holds it.
 fn damage(path: &Path) -> bool {
     let bytes = fs::read(path).unwrap();
-    let at = bytes.windows(6).position(|some| some == b"second");
+    let at = bytes.windows(6).rposition(|some| some == b"second");
     let file = fs::OpenOptions::new().write(true).open(path).unwrap();
     at.is_some_and(|at| file.write_all_at(b"x", at as u64).is_ok())
 }
@@ -150,19 +151,27 @@ async fn a_replica_is_not_elected_after_a_power_cut_that_damaged_its_journal() {
     .await;
     brokers.remove(2).broker.stop().await.unwrap();
     wait(&brokers[0], "t", |partition| partition.isr == [leader]).await;
-    for value in VALUES {
-        brokers[0].produce("t", 0, &[value]).await;
-    }
 
-    let images = [0, 1].map(|number| {
-        let image = empty();
-        copy(brokers[number].dir.path(), image.path());
-        lose_power(image.path(), own(&brokers[number]));
-        image
-    });
-    let journals = fs::read_dir(images[0].path().join("journal")).unwrap();
-    let mut journals = journals.map(|entry| entry.unwrap().path());
-    assert!(journals.any(|journal| damage(&journal)));
+    // A checkpoint before the copy makes the damaged frame obsolete.
+    let crash = async || {
+        for value in VALUES {
+            brokers[0].produce("t", 0, &[value]).await;
+        }
+        let images = [0, 1].map(|number| {
+            let image = empty();
+            copy(brokers[number].dir.path(), image.path());
+            lose_power(image.path(), own(&brokers[number]));
+            image
+        });
+        for journal in fs::read_dir(images[0].path().join("journal")).unwrap() {
+            damage(&journal.unwrap().path());
+        }
+        let disk = OsDisk::open(images[0].path()).unwrap();
+        Journal::has_lost_frames(&disk).unwrap().then_some(images)
+    };
+    let images = Wait::seconds(60)
+        .until("a needed frame is damaged", crash)
+        .await;
     stop(brokers).await;
 
     let brokers = start(images.into()).await;

@@ -50,6 +50,8 @@ async fn an_old_a_damaged_and_no_snapshot_find_the_same_topics_and_records() {
     old.settle(&["a"]).await;
     let snapshots = || bucket.keys(&format!("{cluster}/metadata/"));
     let early = snapshots().pop().unwrap();
+    // The broker keeps only its newest snapshots.
+    let early_bytes = std::fs::read(bucket.path(&early)).unwrap();
     old.create("b", 1).await;
     for number in 0..30 {
         old.fill("a", 1, number).await;
@@ -70,9 +72,10 @@ async fn an_old_a_damaged_and_no_snapshot_find_the_same_topics_and_records() {
     assert_eq!(older.unread_objects[0].object, newest);
     assert!(older.snapshot_revision < whole.snapshot_revision);
 
-    for key in snapshots().into_iter().filter(|key| *key != early) {
+    for key in snapshots() {
         bucket.remove(&key);
     }
+    std::fs::write(bucket.path(&early), early_bytes).unwrap();
     let stale = dry(&bucket).await.unwrap();
     assert_eq!(ends(&stale), ends(&whole));
     let newer: Vec<bool> = stale
