@@ -1086,7 +1086,7 @@ spec:
                         type: string
                     type: object
                   maxMessageBytes:
-                    description: 'The largest batch that is accepted, as stored. Unset: 1Mi.'
+                    description: 'The largest batch that is accepted, as stored. Unset: 1048588.'
                     maxLength: 24
                     nullable: true
                     pattern: ^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$

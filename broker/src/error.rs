@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use headwater_core::group;
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::Refused;
+use headwater_core::metadata::{KafkaConfigError, Refused};
 use headwater_core::names::NameError;
 use headwater_core::reason::{Facts, Reason};
 use headwater_core::replica::Refusal;
@@ -240,6 +240,15 @@ impl BrokerError {
         BrokerError::Invalid {
             field: field.into(),
             message: message.into(),
+        }
+    }
+}
+
+impl From<KafkaConfigError> for BrokerError {
+    fn from(error: KafkaConfigError) -> BrokerError {
+        BrokerError::Setting {
+            name: error.key,
+            problem: error.problem,
         }
     }
 }

@@ -304,8 +304,10 @@ pub const CLOCK_OFF_MAX: Duration = Duration::from_secs(24 * 3600);
 pub const CLOCK_DOUBT: Duration = Duration::from_secs(3600);
 
 /// The most bytes of a Kafka client's produce request: it holds a batch for each of many partitions. Clients send 1 MiB,
-/// unless they are told otherwise.
-pub const KAFKA_PRODUCE_BYTES_MAX: usize = 2 * MESSAGE_BYTES_MAX as usize;
+/// unless they are told otherwise. Kafka has the same limit.
+pub const KAFKA_PRODUCE_BYTES_MAX: u64 = 100 * MIB;
+/// The limit of a broker whose memory is too small for that: two of the largest batches.
+pub const KAFKA_PRODUCE_BYTES_MIN: u64 = 2 * MESSAGE_BYTES_MAX;
 
 /// What is read of a Kafka client's request before it asks for memory: part of what each connection may cost.
 pub const KAFKA_FREE_BYTES: usize = 16 << 10;

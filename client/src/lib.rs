@@ -147,11 +147,12 @@ pub mod types {
     /// What a check of the tier says on its way.
     pub use headwater_proto::v1::verify_tier_response::Event as TierEvent;
     pub use headwater_proto::v1::{
-        Broker, BrokerDuty, BrokerState, DeletedRecords, Durability, Error as EntryError, Finding,
-        GetClusterResponse, GetHealthResponse, GetQuorumResponse, GetTierStatusResponse, Metadata,
-        Partition, PartitionMetadata, PartitionMove, PartitionOffset, PartitionTierStatus, Plan,
-        ReplaceBrokerResponse, Severity, TierInfo, TierProblem, TierProblemKind, Topic,
-        TopicConfig, TopicMetadata, VerifyTierProgress, VerifyTierSummary,
+        Broker, BrokerDuty, BrokerState, CleanupPolicy, DeletedRecords, Durability,
+        Error as EntryError, Finding, GetClusterResponse, GetHealthResponse, GetQuorumResponse,
+        GetTierStatusResponse, Metadata, Partition, PartitionMetadata, PartitionMove,
+        PartitionOffset, PartitionTierStatus, Plan, ReplaceBrokerResponse, Severity, TierInfo,
+        TierProblem, TierProblemKind, Topic, TopicConfig, TopicMetadata, VerifyTierProgress,
+        VerifyTierSummary,
     };
     pub use headwater_proto::v1::{
         GetGroupResponse, Group, GroupKind, GroupMember, GroupOffset, GroupPartition, GroupState,

@@ -304,7 +304,7 @@ pub struct TopicDefaults {
     /// How the broker compresses the batches that it builds itself. Unset: `none`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub compression: Option<Compression>,
-    /// The largest batch that is accepted, as stored. Unset: 1Mi.
+    /// The largest batch that is accepted, as stored. Unset: 1048588.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("maxLength" = AMOUNT_MAX, "pattern" = SIZE))]
     pub max_message_bytes: Option<ConfigText>,

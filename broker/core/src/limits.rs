@@ -39,8 +39,14 @@ pub const RECLAIM_DELAY_MS: u64 = 15_000;
 /// A replica persists its high watermark at most this often, in milliseconds. Each time costs one 64-byte write.
 pub const COMMIT_MARK_INTERVAL_MS: u64 = 500;
 
-/// Bytes of `namespace/name`. Kafka's bound for a topic's name, so that `namespace.name` is one.
+/// Kafka's bound for a topic's name. It includes the namespace wherever Kafka clients see one, and for producers.
 pub const NAME_BYTES_MAX: usize = 249;
+/// Bytes of the value of one Kafka setting: Kafka's own bound.
+pub const KAFKA_VALUE_BYTES_MAX: usize = i16::MAX as usize;
+/// No normalized number or word is longer. Longer values count against [`KAFKA_LONG_VALUES_BYTES_MAX`].
+pub const KAFKA_VALUE_BYTES_SHORT: usize = 64;
+/// Bytes of all long Kafka values of a cluster, which every broker holds in memory.
+pub const KAFKA_LONG_VALUES_BYTES_MAX: usize = 4 << 20;
 /// Bytes of a namespace: a DNS label (RFC 1123), as Kubernetes has it.
 pub const NAMESPACE_BYTES_MAX: usize = 63;
 /// Bytes of a broker's node name: a DNS name (RFC 1123), as Kubernetes has it.

@@ -16,13 +16,12 @@ pub enum NameError {
     /// Nothing stands where a name should.
     #[error("the name is empty; give `name` or `namespace/name`")]
     Empty,
-    /// The whole is too long.
+    /// The name is too long.
     #[error(
-        "`namespace/name` takes {bytes} bytes, at most {NAME_BYTES_MAX} are allowed; choose a \
-         shorter name"
+        "the name has {bytes} bytes, at most {NAME_BYTES_MAX} are allowed; choose a shorter one"
     )]
     TooLong {
-        /// Its length, the namespace and the slash included.
+        /// Its length. That of a producer includes the namespace and the slash.
         bytes: usize,
     },
     /// The part before the slash is not a DNS label.
@@ -53,7 +52,7 @@ pub enum NameError {
 }
 
 macro_rules! name {
-    ($(#[$doc:meta])* $name:ident) => {
+    ($(#[$doc:meta])* $name:ident, counts_namespace: $counts_namespace:literal) => {
         $(#[$doc])*
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub struct $name(Arc<str>);
@@ -61,7 +60,7 @@ macro_rules! name {
         impl $name {
             /// Reads `name` or `namespace/name`; a bare name is in `default_namespace`.
             pub fn parse(input: &str, default_namespace: &str) -> Result<$name, NameError> {
-                parse(input, default_namespace).map($name)
+                parse(input, default_namespace, $counts_namespace).map($name)
             }
 
             /// `namespace/name`.
@@ -100,11 +99,11 @@ macro_rules! name {
 
 name! {
     /// A topic's name, `namespace/name`. Cheap to clone.
-    TopicName
+    TopicName, counts_namespace: false
 }
 name! {
     /// The name under which a producer keeps its identity, `namespace/name`. Cheap to clone.
-    ProducerName
+    ProducerName, counts_namespace: true
 }
 
 as_text! {
@@ -115,6 +114,11 @@ impl TopicName {
     /// The topic in which consumer groups keep their state. No text is read as this name.
     pub(crate) fn of_groups() -> TopicName {
         TopicName(Arc::from("headwater/__headwater_groups"))
+    }
+
+    /// Whether it exceeds the limit together with its namespace. Brokers below feature level 8 reject such names.
+    pub fn is_long(&self) -> bool {
+        self.0.len() > NAME_BYTES_MAX
     }
 
     /// The other topic that a Kafka client could mean by `namespace.name`, if there can be one.
@@ -144,18 +148,22 @@ pub fn is_namespace(text: &str) -> bool {
         && text.bytes().next_back().is_some_and(inner)
 }
 
-fn parse(input: &str, default_namespace: &str) -> Result<Arc<str>, NameError> {
+fn parse(
+    input: &str,
+    default_namespace: &str,
+    counts_namespace: bool,
+) -> Result<Arc<str>, NameError> {
     let (namespace, name) = input.split_once('/').unwrap_or((default_namespace, input));
     if name.is_empty() {
         return Err(NameError::Empty);
     }
-    let bytes = namespace.len() + 1 + name.len();
+    let bytes = name.len() + usize::from(counts_namespace) * (namespace.len() + 1);
     if bytes > NAME_BYTES_MAX {
         return Err(NameError::TooLong { bytes });
     }
     if !is_namespace(namespace) {
         return Err(NameError::Namespace {
-            namespace: namespace.to_owned(),
+            namespace: namespace.chars().take(NAME_BYTES_MAX).collect(),
         });
     }
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
@@ -242,9 +250,16 @@ mod tests {
     }
 
     #[test]
-    fn a_name_may_take_249_bytes_with_its_namespace_and_no_more() {
-        let longest = "n".repeat(NAME_BYTES_MAX - "default/".len());
-        assert!(TopicName::parse(&longest, "default").is_ok());
+    fn a_name_may_take_249_bytes_and_no_more() {
+        let longest = "n".repeat(NAME_BYTES_MAX);
+        assert!(TopicName::parse(&longest, "default").unwrap().is_long());
+        assert!(
+            !TopicName::parse(&longest[8..], "default")
+                .unwrap()
+                .is_long()
+        );
+        assert!(ProducerName::parse(&longest[8..], "default").is_ok());
+        assert!(ProducerName::parse(&longest[7..], "default").is_err());
         let longer = format!("{longest}n");
         assert_eq!(
             TopicName::parse(&longer, "default"),

@@ -110,6 +110,9 @@ reasons! {
     TimestampAhead "TIMESTAMP_AHEAD" Invalid No,
         "a record's timestamp is too far ahead of the broker's clock",
         "check the producer's clock, or raise the topic's timestamp_ahead_ms_max";
+    TimestampBehind "TIMESTAMP_BEHIND" Invalid No,
+        "a record's timestamp is too far behind the broker's clock",
+        "check the producer's clock, or raise the topic's message.timestamp.before.max.ms";
     ControlBatch "CONTROL_BATCH" Invalid No,
         "only brokers write control batches", "";
     TransactionalBatch "TRANSACTIONAL_BATCH" Invalid No,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use headwater_core::metadata::{EffectiveConfig, TopicConfig};
 use headwater_settings::yaml::Artifact;
-use headwater_settings::{TOPIC_SETTINGS, expand_home, show_size};
+use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, show_size};
 
 use super::error::ConfigError;
 use super::raw::{Layers, RawConfig};
@@ -199,7 +199,8 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
         }
     }
     let config = given.effective(&EffectiveConfig::default());
-    if u64::from(config.message_bytes_max) > config.segment_bytes {
+    // The default batch size must not rule out segments of 1 MiB. A larger batch gets a segment of its own.
+    if u64::from(config.message_bytes_max - BATCH_PREFIX_BYTES) > config.segment_bytes {
         return Err(reader.conflict(
             "topics.message_bytes_max",
             format!(

@@ -63,7 +63,7 @@ fn defaults_are_those_of_the_documentation() {
     assert_eq!(topics.segment_ms, 24 * 3_600_000);
     assert_eq!(topics.retention_ms, Retention::Bounded(7 * 24 * 3_600_000));
     assert_eq!(topics.retention_bytes, Retention::Unbounded);
-    assert_eq!(topics.message_bytes_max, 1 << 20);
+    assert_eq!(topics.message_bytes_max, 1_048_588);
     assert_eq!(topics.timestamp_ahead_ms_max, 3_600_000);
     assert_eq!(topics.durability, Durability::Fsync);
     assert!(topics.tiering);

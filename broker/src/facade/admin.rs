@@ -29,6 +29,7 @@ pub struct TopicPlan {
 }
 
 /// A change of a topic.
+#[derive(Clone)]
 pub struct TopicChange {
     /// `name` or `namespace/name`.
     pub name: String,
@@ -85,8 +86,23 @@ impl Broker {
         change: TopicChange,
         validate_only: bool,
     ) -> Result<Topic, BrokerError> {
+        self.edit_topic(principal, &change.name, validate_only, |_| {
+            Ok(change.clone())
+        })
+        .await
+    }
+
+    /// The same for a change that depends on the topic.
+    pub async fn edit_topic(
+        &self,
+        principal: &Principal,
+        name: &str,
+        validate_only: bool,
+        edit: impl Fn(&Topic) -> Result<TopicChange, BrokerError>,
+    ) -> Result<Topic, BrokerError> {
         let image = self.image();
-        let topic = self.topic(&image, principal, Action::Administer, &change.name)?;
+        let topic = self.topic(&image, principal, Action::Administer, name)?;
+        let change = edit(topic)?;
         check_id(topic, &change.topic_id)?;
         let wanted = change.partitions.unwrap_or_default() as usize;
         self.check_room(wanted.saturating_sub(topic.partitions.len()))?;

@@ -6,7 +6,7 @@ mod resolve;
 use std::time::Duration;
 
 use headwater_core::ids::TopicId;
-use headwater_core::metadata::{CleanupPolicy, Topic};
+use headwater_core::metadata::{CleanupPolicy, EffectiveConfig, KAFKA_LEVEL, Topic};
 use headwater_settings::show_size;
 use headwater_tier::Damage;
 
@@ -16,7 +16,7 @@ use crate::auth::{Action, Principal, Resource};
 use crate::clock::Doubt;
 use crate::error::BrokerError;
 use crate::findings::{Finding, FindingReason as Reason};
-use crate::limits::{COMPACT_BYTES_TOLERATED, GIB};
+use crate::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
 use crate::restore::moment;
 use crate::tier::{BrokerTier, TierFacts};
 
@@ -208,8 +208,13 @@ impl Broker {
     fn other_defaults(&self) -> Option<Finding> {
         let (image, own) = (self.image(), &self.settings.topics);
         let cluster = image.topic_defaults()?;
+        let mut in_force = cluster.config.effective(&own.effective());
+        // Until the last broker is upgraded, the cluster keeps their smaller default batch size.
+        if !image.supports(KAFKA_LEVEL) && u64::from(in_force.message_bytes_max) == MIB {
+            in_force.message_bytes_max = EffectiveConfig::default().message_bytes_max;
+        }
         let is_same = cluster.partitions == own.partitions
-            && cluster.config.effective(&own.effective()) == own.effective();
+            && [in_force, image.default_config(&own.effective())].contains(&own.effective());
         let message = "this broker's topics.* settings are not in force; the cluster keeps its topic defaults \
                        until every broker runs with the same new values";
         (!is_same).then(|| {

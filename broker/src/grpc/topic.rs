@@ -122,10 +122,15 @@ impl TopicService for Service {
     ) -> Result<Response<v1::UpdateTopicResponse>, Status> {
         let principal = self.principal(&request);
         let request = request.into_inner();
-        let change = change(request.topic, request.update_mask)?;
+        let paths = request
+            .update_mask
+            .map(|mask| mask.paths)
+            .unwrap_or_default();
+        let change = change(request.topic, &paths)?;
+        let edit = |topic: &Topic| Ok(without_unchanged(change.clone(), &paths, topic));
         let topic = self
             .broker
-            .update_topic(&principal, change, request.validate_only)
+            .edit_topic(&principal, &change.name, request.validate_only, edit)
             .await?;
         let topic = Some(to_wire(&self.broker, &topic));
         Ok(Response::new(v1::UpdateTopicResponse { topic }))
@@ -311,14 +316,10 @@ fn count(field: &str, value: i32) -> Result<Option<u32>, BrokerError> {
     }
 }
 
-fn change(
-    topic: Option<v1::Topic>,
-    mask: Option<prost_types::FieldMask>,
-) -> Result<TopicChange, BrokerError> {
+fn change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChange, BrokerError> {
     let Some(topic) = topic else {
         return Err(BrokerError::invalid("topic", "required"));
     };
-    let paths = mask.map(|mask| mask.paths).unwrap_or_default();
     let partitions = count("topic.partitions", topic.partitions)?;
     let replication_factor = count("topic.replication_factor", topic.replication_factor)?;
     let named = |path: &str| paths.is_empty() || paths.iter().any(|named| named == path);
@@ -357,6 +358,17 @@ fn change(
         settings: settings.map(|setting| setting.name).collect(),
         config,
     })
+}
+
+/// Leaves out the settings that a client only writes back, so that they keep their Kafka values.
+fn without_unchanged(mut change: TopicChange, paths: &[String], topic: &Topic) -> TopicChange {
+    for setting in TOPIC_SETTINGS {
+        let is_named = paths.iter().any(|path| path == setting.path);
+        if !is_named && change.config.get(setting) == topic.config.get(setting) {
+            change.settings.retain(|name| *name != setting.name);
+        }
+    }
+    change
 }
 
 fn config(given: v1::TopicConfig) -> Result<TopicConfig, BrokerError> {

@@ -84,7 +84,7 @@ async fn create_one(
         name: names::meant(caller, &caller.broker.image(), &asked.name)?.to_string(),
         partitions: count("num_partitions", asked.num_partitions)?,
         replication_factor: count("replication_factor", asked.replication_factor.into())?,
-        config: settings::read(given)?.0,
+        config: settings::read(caller, given)?,
     };
     let principal = &caller.principal;
     caller

@@ -1,151 +1,209 @@
-//! Changes of topics' settings: `IncrementalAlterConfigs` and `AlterConfigs`.
+//! `IncrementalAlterConfigs` and `AlterConfigs`.
 
-use headwater_core::metadata::Topic;
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_core::metadata::{KAFKA_KEYS, KafkaConfigError, KafkaValues, Topic};
 use headwater_kafka::Str;
-use headwater_kafka::messages::incremental_alter_configs::AlterableConfig;
 use headwater_kafka::messages::{
     AlterConfigsRequest, AlterConfigsResponse, IncrementalAlterConfigsRequest,
     IncrementalAlterConfigsResponse, alter_configs, incremental_alter_configs,
 };
+use headwater_settings::TOPIC_SETTINGS;
 
-use super::configs::{BROKER, TOPIC, no_resource, of_topic};
+use super::configs::ConfigResource;
 use super::error::told;
-use super::settings::{self, Given};
+use super::settings::{self, Operation};
 use super::{Caller, names};
-use crate::auth::Action;
+use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 use crate::facade::TopicChange;
 
-/// What to do with a value.
+/// Kafka's numbers for operations.
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 const APPEND: i8 = 2;
 const SUBTRACT: i8 = 3;
 
-const BROKER_IS_FIXED: &str = "a broker's settings are those of its configuration file";
+/// The changes of one resource, in either API.
+struct Alteration<'a> {
+    resource_type: i8,
+    name: &'a str,
+    /// Key, operation and value.
+    configs: Vec<(&'a str, i8, Option<&'a str>)>,
+    /// Keys that are not named return to their defaults.
+    replaces: bool,
+}
 
 /// Changes the settings that are named.
 pub(super) async fn change(
     caller: &Caller,
     request: IncrementalAlterConfigsRequest,
 ) -> IncrementalAlterConfigsResponse {
-    let mut responses = Vec::new();
-    for asked in request.resources {
-        let (kind, name) = (asked.resource_type, &asked.resource_name);
-        let given = |topic: &Topic| edited(caller, topic, &asked.configs);
-        let (error_code, error_message) =
-            alter(caller, kind, name, given, request.validate_only).await;
-        responses.push(incremental_alter_configs::AlterConfigsResourceResponse {
-            error_code,
-            error_message,
-            resource_type: kind,
-            resource_name: asked.resource_name,
+    let mut alterations = Vec::new();
+    for resource in &request.resources {
+        let configs = resource.configs.iter();
+        let configs = configs.map(|it| (&*it.name, it.config_operation, it.value.as_deref()));
+        alterations.push(Alteration {
+            resource_type: resource.resource_type,
+            name: &resource.resource_name,
+            configs: configs.collect(),
+            replaces: false,
         });
     }
+    let results = alter_all(caller, &alterations, request.validate_only).await;
+    let results = request.resources.into_iter().zip(results);
+    let responses = results.map(|(resource, (error_code, error_message))| {
+        incremental_alter_configs::AlterConfigsResourceResponse {
+            error_code,
+            error_message,
+            resource_type: resource.resource_type,
+            resource_name: resource.resource_name,
+        }
+    });
     IncrementalAlterConfigsResponse {
-        responses,
+        responses: responses.collect(),
         ..Default::default()
     }
 }
 
-/// Replaces all settings: what is not named follows the default again.
+/// Replaces all settings that Kafka has a key for.
 pub(super) async fn replace(caller: &Caller, request: AlterConfigsRequest) -> AlterConfigsResponse {
-    let mut responses = Vec::new();
-    for asked in request.resources {
-        let (kind, name) = (asked.resource_type, &asked.resource_name);
-        let given = |_: &Topic| {
-            let configs = asked.configs.iter();
-            let configs = configs.map(|config| (&*config.name, config.value.as_deref()));
-            let (config, _) = settings::read(configs)?;
-            let all = settings::known().map(|known| known.setting.name);
-            Ok((config, all.collect()))
-        };
-        let (error_code, error_message) =
-            alter(caller, kind, name, given, request.validate_only).await;
-        responses.push(alter_configs::AlterConfigsResourceResponse {
-            error_code,
-            error_message,
-            resource_type: kind,
-            resource_name: asked.resource_name,
+    let mut alterations = Vec::new();
+    for resource in &request.resources {
+        let configs = resource.configs.iter();
+        let configs = configs.map(|it| (&*it.name, SET, it.value.as_deref()));
+        alterations.push(Alteration {
+            resource_type: resource.resource_type,
+            name: &resource.resource_name,
+            configs: configs.collect(),
+            replaces: true,
         });
     }
+    let results = alter_all(caller, &alterations, request.validate_only).await;
+    let results = request.resources.into_iter().zip(results);
+    let responses = results.map(|(resource, (error_code, error_message))| {
+        alter_configs::AlterConfigsResourceResponse {
+            error_code,
+            error_message,
+            resource_type: resource.resource_type,
+            resource_name: resource.resource_name,
+        }
+    });
     AlterConfigsResponse {
-        responses,
+        responses: responses.collect(),
         ..Default::default()
     }
 }
 
-/// Gives a topic settings. What is wrong with them, as a code and a message.
+/// The error code and message of each alteration.
+async fn alter_all(
+    caller: &Caller,
+    alterations: &[Alteration<'_>],
+    validate_only: bool,
+) -> Vec<(i16, Option<Str>)> {
+    let mut counts: BTreeMap<(i8, &str), usize> = BTreeMap::new();
+    for it in alterations {
+        *counts.entry((it.resource_type, it.name)).or_default() += 1;
+    }
+    let mut results = Vec::with_capacity(alterations.len());
+    for it in alterations {
+        let result = match counts[&(it.resource_type, it.name)] {
+            1 => alter(caller, it, validate_only).await,
+            _ => Err(BrokerError::invalid("resources", "name each resource once")),
+        };
+        results.push(result.map_or_else(|error| told(caller, &error), |()| (0, None)));
+    }
+    results
+}
+
 async fn alter(
     caller: &Caller,
-    resource_type: i8,
-    name: &str,
-    given: impl FnOnce(&Topic) -> Result<Given, BrokerError>,
+    alteration: &Alteration<'_>,
     validate_only: bool,
-) -> (i16, Option<Str>) {
-    let change = async {
-        match resource_type {
-            TOPIC => {}
-            BROKER => return Err(BrokerError::invalid("resource_type", BROKER_IS_FIXED)),
-            _ => return Err(no_resource()),
+) -> Result<(), BrokerError> {
+    let changes = alteration.changes()?;
+    let resource = ConfigResource::parse(caller, alteration.resource_type, alteration.name)?;
+    let remedy = match resource {
+        ConfigResource::Topic if alteration.name.is_empty() => {
+            return Err(BrokerError::invalid("resource_name", "give a topic"));
         }
-        let (broker, principal) = (&caller.broker, &caller.principal);
-        let image = broker.image();
-        let topic = names::topic(caller, &image, Action::Administer, name)?;
-        let (config, settings) = given(topic)?;
-        let change = TopicChange {
+        ConfigResource::Topic => {
+            return alter_topic(caller, alteration.name, &changes, validate_only).await;
+        }
+        ConfigResource::Logger if alteration.replaces => {
+            let message = "loggers need IncrementalAlterConfigs";
+            return Err(BrokerError::invalid("resource_type", message));
+        }
+        ConfigResource::Broker | ConfigResource::ClusterDefault | ConfigResource::Logger => {
+            "brokers take their settings from the configuration file; change it and restart them"
+        }
+        ConfigResource::Unconfigurable => "groups and client metrics have no settings",
+    };
+    let (broker, principal) = (&caller.broker, &caller.principal);
+    broker.authorize(principal, Action::Administer, Resource::Cluster)?;
+    // Nothing can have been set, so a deletion succeeds. Tools clear throttles that way.
+    let mut configs = alteration.configs.iter();
+    match configs.find(|(_, operation, _)| *operation != DELETE) {
+        Some((key, ..)) => Err(invalid_key(key, &format!("cannot be set: {remedy}"))),
+        None => Ok(()),
+    }
+}
+
+async fn alter_topic(
+    caller: &Caller,
+    name: &str,
+    changes: &[(&str, Operation<'_>)],
+    validate_only: bool,
+) -> Result<(), BrokerError> {
+    let (broker, principal) = (&caller.broker, &caller.principal);
+    let name = names::meant(caller, &broker.image(), name)?;
+    let edit = |topic: &Topic| {
+        let native = TOPIC_SETTINGS.iter().map(|setting| setting.name);
+        Ok(TopicChange {
             name: topic.name.to_string(),
             topic_id: topic.id.to_string(),
             revision: None,
             partitions: None,
             replication_factor: None,
-            config,
-            settings,
-        };
-        broker.update_topic(principal, change, validate_only).await
+            config: settings::apply(caller, Some(topic), changes)?,
+            settings: native.chain([KafkaValues::NAME]).collect(),
+        })
     };
-    match change.await {
-        Ok(_) => (0, None),
-        Err(error) => told(caller, &error),
+    let edited = broker.edit_topic(principal, name.as_str(), validate_only, edit);
+    match edited.await {
+        // Kafka validates the settings first.
+        Err(error @ BrokerError::TopicNotFound { .. }) => {
+            settings::apply(caller, None, changes).and(Err(error))
+        }
+        edited => edited.map(drop),
     }
 }
 
-/// What becomes of a topic's settings by some operations.
-fn edited(
-    caller: &Caller,
-    topic: &Topic,
-    configs: &[AlterableConfig],
-) -> Result<Given, BrokerError> {
-    let mut given = Vec::with_capacity(configs.len());
-    for config in configs {
-        let asked = config.value.as_deref();
-        let value = match (config.config_operation, asked) {
-            (SET, Some(value)) => Some(value.to_owned()),
-            (DELETE, _) => None,
-            (APPEND, Some(more)) => {
-                let mut words = present(caller, topic, &config.name);
-                words.extend(more.split(',').map(str::to_owned));
-                Some(words.join(","))
-            }
-            (SUBTRACT, Some(less)) => {
-                let mut words = present(caller, topic, &config.name);
-                words.retain(|word| less.split(',').all(|less| less != word));
-                Some(words.join(","))
-            }
-            _ => {
-                let problem = "needs a value, and an operation from 0 to 3".to_owned();
-                let name = config.name.to_string();
-                return Err(BrokerError::Setting { name, problem });
-            }
-        };
-        given.push((&*config.name, value));
-    }
-    settings::read(given.iter().map(|(name, value)| (*name, value.as_deref())))
+fn invalid_key(key: &str, problem: &str) -> BrokerError {
+    BrokerError::invalid("configs", KafkaConfigError::new(key, problem).to_string())
 }
 
-/// The words that a list has now.
-fn present(caller: &Caller, topic: &Topic, name: &str) -> Vec<String> {
-    let config = of_topic(caller, topic).find(|config| &*config.name == name);
-    let value = config.and_then(|config| config.value).unwrap_or_default();
-    value.split(',').map(str::to_owned).collect()
+impl<'a> Alteration<'a> {
+    fn changes(&self) -> Result<Vec<(&'a str, Operation<'a>)>, BrokerError> {
+        let mut named = BTreeSet::new();
+        let mut changes = Vec::new();
+        for &(key, operation, value) in &self.configs {
+            let invalid = |message: &str| Err(invalid_key(key, message));
+            let operation = match (operation, value) {
+                _ if !named.insert(key) => return invalid("is repeated; name each key once"),
+                (DELETE, _) => Operation::Delete,
+                (_, None) => return invalid("is null; give a value"),
+                (SET, Some(value)) => Operation::Set(value),
+                (APPEND, Some(items)) => Operation::Append(items),
+                (SUBTRACT, Some(items)) => Operation::Subtract(items),
+                _ => return invalid("has an unknown operation; give 0 to 3"),
+            };
+            changes.push((key, operation));
+        }
+        if self.replaces {
+            let others = KAFKA_KEYS.iter().filter(|key| !named.contains(key.name));
+            changes.extend(others.map(|key| (key.name, Operation::Delete)));
+        }
+        Ok(changes)
+    }
 }

@@ -1,121 +1,111 @@
-//! Settings of topics and of the broker: `DescribeConfigs`.
+//! `DescribeConfigs`.
+
+mod broker;
+mod entry;
+mod topic;
 
 use std::collections::BTreeSet;
 
-use headwater_core::metadata::{Topic, TopicConfig};
 use headwater_kafka::messages::describe_configs::{
     DescribeConfigsResource, DescribeConfigsResourceResult, DescribeConfigsResult,
 };
 use headwater_kafka::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
+pub(super) use self::topic::of_topic;
 use super::error::told;
-use super::settings::{self, FIXED, Type};
 use super::{Caller, distinct, names};
 use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 
-/// Kinds of resources that have settings.
-pub(super) const TOPIC: i8 = 2;
-pub(super) const BROKER: i8 = 4;
+/// Kafka's numbers for resource types.
+const TOPIC: i8 = 2;
+const BROKER: i8 = 4;
+const LOGGER: i8 = 8;
+const CLIENT_METRICS: i8 = 16;
+const GROUP: i8 = 32;
 
-/// Where a value comes from.
-const OF_TOPIC: i8 = 1;
-const OF_BROKER: i8 = 4;
-const DEFAULT: i8 = 5;
+/// A resource that has settings in Kafka.
+pub(super) enum ConfigResource {
+    Topic,
+    Broker,
+    /// The defaults of all brokers.
+    ClusterDefault,
+    Logger,
+    /// A group or a client metrics subscription.
+    Unconfigurable,
+}
 
-/// All settings of a topic.
-pub(super) fn of_topic(
-    caller: &Caller,
-    topic: &Topic,
-) -> impl Iterator<Item = DescribeConfigsResourceResult> {
-    let effective = TopicConfig::from(caller.broker.effective(topic));
-    let own = topic.config.clone();
-    let ours = settings::known().map(move |known| {
-        let number = effective.get(known.setting);
-        let number = number.expect("every setting is in force");
-        DescribeConfigsResourceResult {
-            name: known.name.into(),
-            value: Some(known.show(number).into()),
-            config_source: match own.get(known.setting) {
-                Some(_) => OF_TOPIC,
-                None => DEFAULT,
-            },
-            config_type: known.kind() as i8,
-            ..Default::default()
+impl ConfigResource {
+    pub(super) fn parse(
+        caller: &Caller,
+        resource_type: i8,
+        name: &str,
+    ) -> Result<ConfigResource, BrokerError> {
+        check_type(resource_type)?;
+        match (resource_type, name) {
+            (TOPIC, _) => Ok(ConfigResource::Topic),
+            (BROKER, "") => Ok(ConfigResource::ClusterDefault),
+            (BROKER, _) => check_broker(caller, name).map(|()| ConfigResource::Broker),
+            (LOGGER, _) => check_broker(caller, name).map(|()| ConfigResource::Logger),
+            (_, "") => Err(BrokerError::invalid("resource_name", "give a name")),
+            _ => Ok(ConfigResource::Unconfigurable),
         }
-    });
-    let fixed = FIXED
-        .iter()
-        .map(|(name, value, kind)| DescribeConfigsResourceResult {
-            name: (*name).into(),
-            value: Some((*value).into()),
-            config_source: DEFAULT,
-            config_type: *kind as i8,
-            ..Default::default()
-        });
-    ours.chain(fixed)
+    }
 }
 
-/// What tools read of a broker.
-fn of_broker(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
-    let topics = &caller.broker.settings.topics;
-    let image = caller.broker.image();
-    let config = image.default_config(&topics.effective());
-    let all = [
-        (
-            "auto.create.topics.enable",
-            topics.auto_create.to_string(),
-            Type::Boolean,
-        ),
-        (
-            "default.replication.factor",
-            image.default_replication_factor().to_string(),
-            Type::Long,
-        ),
-        ("delete.topic.enable", "true".to_owned(), Type::Boolean),
-        (
-            "message.max.bytes",
-            config.message_bytes_max.to_string(),
-            Type::Long,
-        ),
-        (
-            "num.partitions",
-            caller.broker.default_partitions().to_string(),
-            Type::Long,
-        ),
-    ];
-    let shown = all.map(|(name, value, kind)| DescribeConfigsResourceResult {
-        name: name.into(),
-        value: Some(value.into()),
-        read_only: true,
-        config_source: OF_BROKER,
-        config_type: kind as i8,
-        ..Default::default()
-    });
-    shown.into()
+fn check_type(resource_type: i8) -> Result<(), BrokerError> {
+    if [TOPIC, BROKER, LOGGER, CLIENT_METRICS, GROUP].contains(&resource_type) {
+        return Ok(());
+    }
+    let message = format!("{resource_type} is unknown; give 2 for a topic or 4 for a broker");
+    Err(BrokerError::invalid("resource_type", message))
 }
 
-/// Shows settings, all or those that are named.
+/// A broker describes only itself.
+fn check_broker(caller: &Caller, name: &str) -> Result<(), BrokerError> {
+    let own = caller.node_id();
+    if name.parse() == Ok(own) {
+        return Ok(());
+    }
+    let message = format!("this is broker {own}; send the request to the broker that it names");
+    Err(BrokerError::invalid("resource_name", message))
+}
+
+/// Describes all settings of each resource, or those that are named.
 pub(super) fn describe(
     caller: &Caller,
-    request: DescribeConfigsRequest,
+    mut request: DescribeConfigsRequest,
 ) -> DescribeConfigsResponse {
-    let resources = distinct(request.resources, |asked| {
-        (asked.resource_type, asked.resource_name.clone())
+    let resources = distinct(std::mem::take(&mut request.resources), |it| {
+        let keys = it.configuration_keys.clone().unwrap_or_default();
+        (it.resource_type, it.resource_name.clone(), keys)
     });
-    let results = resources.into_iter().map(|asked| {
-        let (error_code, error_message, configs) = match shown(caller, &asked) {
-            Ok(configs) => (0, None, configs),
-            Err(error) => {
-                let (code, message) = told(caller, &error);
-                (code, message, Vec::new())
-            }
+    // As in Kafka, one unknown type fails the whole request.
+    let types = resources
+        .iter()
+        .try_for_each(|it| check_type(it.resource_type));
+    let results = resources.into_iter().map(|resource| {
+        let described = match &types {
+            Ok(()) => entries(caller, &resource).map_err(|error| told(caller, &error)),
+            Err(error) => Err(told(caller, error)),
         };
+        let ((error_code, error_message), mut configs) = match described {
+            Ok(configs) => ((0, Some("".into())), configs),
+            Err(error) => (error, Vec::new()),
+        };
+        for config in &mut configs {
+            if !request.include_synonyms {
+                config.synonyms = Vec::new();
+            }
+            if !request.include_documentation {
+                config.documentation = None;
+            }
+        }
         DescribeConfigsResult {
             error_code,
             error_message,
-            resource_type: asked.resource_type,
-            resource_name: asked.resource_name,
+            resource_type: resource.resource_type,
+            resource_name: resource.resource_name,
             configs,
         }
     });
@@ -125,33 +115,31 @@ pub(super) fn describe(
     }
 }
 
-fn shown(
+fn entries(
     caller: &Caller,
-    asked: &DescribeConfigsResource,
+    resource: &DescribeConfigsResource,
 ) -> Result<Vec<DescribeConfigsResourceResult>, BrokerError> {
-    let (broker, principal) = (&caller.broker, &caller.principal);
-    let mut configs = match asked.resource_type {
-        TOPIC => {
-            let image = broker.image();
-            let topic = names::topic(caller, &image, Action::Describe, &asked.resource_name)?;
+    let name = &resource.resource_name;
+    let kind = ConfigResource::parse(caller, resource.resource_type, name)?;
+    if !matches!(kind, ConfigResource::Topic) {
+        let broker = &caller.broker;
+        broker.authorize(&caller.principal, Action::Describe, Resource::Cluster)?;
+    }
+    let mut configs = match kind {
+        ConfigResource::Topic => {
+            let image = caller.broker.image();
+            let topic = names::topic(caller, &image, Action::Describe, name)?;
             of_topic(caller, topic).collect()
         }
-        BROKER => {
-            broker.authorize(principal, Action::Describe, Resource::Cluster)?;
-            of_broker(caller)
-        }
-        _ => return Err(no_resource()),
+        ConfigResource::Broker => broker::of_broker(caller),
+        ConfigResource::ClusterDefault => broker::of_cluster(caller),
+        ConfigResource::Logger | ConfigResource::Unconfigurable => Vec::new(),
     };
-    if let Some(keys) = &asked.configuration_keys {
-        let keys: BTreeSet<&str> = keys.iter().map(|key| &**key).collect();
+    let keys = resource.configuration_keys.iter().flatten();
+    let keys: BTreeSet<&str> = keys.map(|key| &**key).collect();
+    if !keys.is_empty() {
         configs.retain(|config| keys.contains(&*config.name));
+        configs.shrink_to_fit();
     }
     Ok(configs)
-}
-
-pub(super) fn no_resource() -> BrokerError {
-    BrokerError::invalid(
-        "resource_type",
-        "only topics (2) and brokers (4) have settings",
-    )
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use bytes_utils::SegmentedBuf;
+use headwater_kafka::messages::ProduceRequest;
 use headwater_kafka::{
     CodecError, FrameError, HEAD_BYTES, Request, RequestError, RequestHeader, frame_bytes,
 };
@@ -25,7 +26,7 @@ use crate::contact::Contact;
 use crate::facade::Broker;
 use crate::limits::{
     KAFKA_ANSWERS_WAITING_MAX, KAFKA_FREE_BYTES, KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX,
-    KAFKA_PRODUCE_BYTES_MAX, KAFKA_STALL_MAX,
+    KAFKA_STALL_MAX, REQUEST_BYTES_MAX,
 };
 use crate::net::Connection;
 use crate::peers::KAFKA_LISTENER;
@@ -51,6 +52,18 @@ enum Broken {
 struct Frame {
     bytes: Bytes,
     memory: Option<OwnedSemaphorePermit>,
+}
+
+/// A request of many batches. Each keeps the whole buffer alive, so the memory is released with the last one.
+struct LargeFrame {
+    frame: BytesMut,
+    _memory: Option<OwnedSemaphorePermit>,
+}
+
+impl AsRef<[u8]> for LargeFrame {
+    fn as_ref(&self) -> &[u8] {
+        &self.frame
+    }
 }
 
 /// Serves one client until it goes, or breaks the protocol.
@@ -121,9 +134,12 @@ async fn receive(
             return Ok(());
         };
         let frame_bytes = bytes.len();
-        let (header, request) = Request::read(bytes)?;
+        let (mut header, request) = Request::read(bytes)?;
         let pending: Pending = match request {
-            Request::Produce(request) => {
+            Request::Produce(mut request) => {
+                if frame_bytes > KAFKA_FREE_BYTES {
+                    detach(&mut header, &mut request);
+                }
                 let memory = match memory {
                     Some(memory) => memory,
                     None => caller.broker.memory.ingest.take(frame_bytes).await,
@@ -149,6 +165,14 @@ async fn receive(
     }
 }
 
+/// Copies the strings that live until the response is sent. As slices, they would keep the request's buffer alive.
+fn detach(header: &mut RequestHeader, request: &mut ProduceRequest) {
+    let names = request.topic_data.iter_mut().map(|topic| &mut topic.name);
+    for text in names.chain(&mut header.client_id) {
+        *text = text.to_string().into();
+    }
+}
+
 /// The next request; `None` if the client has ended, or said nothing for long.
 async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<Frame>, Broken> {
     let mut head = [0; HEAD_BYTES];
@@ -157,7 +181,10 @@ async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<F
         Ok(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
         Ok(done) => done?,
     };
-    let bytes = frame_bytes(head, KAFKA_PRODUCE_BYTES_MAX)?;
+    let bytes = frame_bytes(
+        head,
+        caller.broker.settings.memory.kafka_produce_bytes_max(),
+    )?;
     let mut frame = BytesMut::with_capacity(bytes.min(KAFKA_FREE_BYTES));
     frame.extend_from_slice(&head[size_of::<i32>()..]);
     fill(
@@ -170,9 +197,19 @@ async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<F
     let memory = match bytes > KAFKA_FREE_BYTES {
         false => None,
         true => {
-            let memory = caller.broker.memory.ingest.take(bytes).await;
+            let mut memory = caller.broker.memory.ingest.take(bytes).await;
             frame.reserve(bytes - frame.len());
             fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
+            if bytes > REQUEST_BYTES_MAX {
+                let all = memory.split(memory.num_permits());
+                return Ok(Some(Frame {
+                    bytes: Bytes::from_owner(LargeFrame {
+                        frame,
+                        _memory: all,
+                    }),
+                    memory: Some(memory),
+                }));
+            }
             Some(memory)
         }
     };

@@ -29,7 +29,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::InvalidBatch | Reason::ControlBatch => Code::InvalidRecord,
         Reason::InvalidConfig => Code::InvalidConfig,
         Reason::RecordTooLarge | Reason::RequestTooLarge => Code::MessageTooLarge,
-        Reason::TimestampAhead => Code::InvalidTimestamp,
+        Reason::TimestampAhead | Reason::TimestampBehind => Code::InvalidTimestamp,
         Reason::TransactionalBatch => Code::TransactionalIdAuthorizationFailed,
         Reason::TopicNotFound | Reason::TopicReplaced | Reason::PartitionNotFound => {
             Code::UnknownTopicOrPartition

@@ -121,7 +121,8 @@ fn subscription(caller: &Caller, protocol: &Protocol) -> Result<Subscription, Su
     let image = caller.broker.image();
     let topics = topics
         .iter()
-        .filter_map(|name| names::meant(caller, &image, name).ok());
+        .filter_map(|name| names::meant(caller, &image, name).ok())
+        .filter(|name| image.can_store(name));
     Subscription::of_topics(topics.collect())
 }
 

@@ -6,7 +6,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::limits::{KIB, MIB};
+use crate::limits::{KAFKA_PRODUCE_BYTES_MAX, KAFKA_PRODUCE_BYTES_MIN, KIB, MIB};
 
 /// The process itself: code, runtime, metadata, allocator slack. The goal for an idle broker is
 /// 40 MB resident, of which the code pages are shared and can be dropped.
@@ -177,6 +177,13 @@ impl MemorySplit {
             fetch_bytes: fetch_bytes_min + share,
             unassigned_bytes: left - 2 * share,
         })
+    }
+
+    /// The largest produce request of a Kafka client. One that exceeds the share for produce takes all of it, and displaces
+    /// page cache for the rest.
+    pub fn kafka_produce_bytes_max(&self) -> usize {
+        let available = self.produce_bytes + self.unassigned_bytes;
+        available.clamp(KAFKA_PRODUCE_BYTES_MIN, KAFKA_PRODUCE_BYTES_MAX) as usize
     }
 
     /// The parts with what each is for, in the order of the fields.

@@ -326,6 +326,7 @@ async fn kafka_clients_see_the_default_replication_factor_of_the_cluster() {
     let brokers = three().await;
     let broker = DescribeConfigsResource::default()
         .with_resource_type(4)
+        .with_resource_name("0".into())
         .with_configuration_keys(Some(vec!["default.replication.factor".into()]));
     let request = DescribeConfigsRequest::default().with_resources(vec![broker]);
     let answer = Client::connect(&brokers[0]).await.ask(4, &request).await;

@@ -2,9 +2,12 @@
 
 mod client;
 mod codes;
+mod configs;
 mod epochs;
 mod frames;
+mod limits;
 mod pipelined;
+mod topic_settings;
 
 use bytes::Bytes;
 use headwater_record::{BatchBuilder, Compression, ProducerIdentity, Record};

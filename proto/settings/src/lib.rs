@@ -11,5 +11,5 @@ pub mod yaml;
 pub use effect::{Effect, KEEPING_PATHS, Keeping, Units, delete_effect, move_effect};
 pub use form::Form;
 pub use home::expand_home;
-pub use topic::{MESSAGE_BYTES_MAX, Setting, TIME_MS_MAX, TOPIC_SETTINGS};
+pub use topic::{BATCH_PREFIX_BYTES, MESSAGE_BYTES_MAX, Setting, TIME_MS_MAX, TOPIC_SETTINGS};
 pub use units::{show_size, show_time, size, time_ms};

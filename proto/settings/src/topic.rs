@@ -9,6 +9,8 @@ pub const TIME_MS_MAX: u64 = 100 * 365 * 24 * 60 * 60 * 1_000;
 /// The largest batch that a topic may accept. It is held in memory whole, several times on its way, and fits a gRPC message
 /// with room to spare.
 pub const MESSAGE_BYTES_MAX: u64 = 16 << 20;
+/// The offset and the length with which a batch begins.
+pub const BATCH_PREFIX_BYTES: u32 = 12;
 
 /// A setting of a topic.
 #[derive(Debug)]
@@ -100,7 +102,8 @@ macro_rules! topic_settings {
             message_bytes_max: u32 = 7, "Maximum batch size after compression." {
                 form: Form::Size(1 << 10, MESSAGE_BYTES_MAX),
                 key: Some("topics.message_bytes_max"),
-                default: "1MiB",
+                // Kafka's default: 1 MiB after the batch's offset and length.
+                default: "1048588B",
                 flags: &["message-bytes-max"],
                 field: "maxMessageBytes",
                 kafka: Some("max.message.bytes"),

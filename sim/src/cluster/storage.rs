@@ -61,6 +61,7 @@ fn replica_config(image: &Image, topic: &Topic) -> ReplicaConfig {
         durability: effective.durability,
         message_bytes_max: 1 << 20,
         timestamp_ahead_ms_max: 3_600_000,
+        timestamp_behind_ms_max: topic.config.kafka.timestamp_behind_ms_max(),
         min_in_sync: effective.min_in_sync_replicas as usize,
         background_sync_ms: 2_000,
         uses_reserve: false,

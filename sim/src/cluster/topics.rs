@@ -9,6 +9,13 @@ use super::simulation::{Event, Simulation};
 use crate::process::WALL_MS;
 
 const TOPICS: u64 = 3;
+/// Values of feature level 8: a hint, a clamped one, and those that change durability and the minimum ISR.
+const KAFKA_VALUES: [(&str, &str); 4] = [
+    ("compression.type", "lz4"),
+    ("retention.ms", "9223372036854775807"),
+    ("flush.messages", "1"),
+    ("min.insync.replicas", "2"),
+];
 
 impl Simulation {
     /// Creates topics where there are too few, and gives new ones their clients.
@@ -52,20 +59,31 @@ impl Simulation {
             0 => Durability::Fsync,
             _ => Durability::Replicated,
         };
+        let mut config = TopicConfig {
+            durability: Some(durability),
+            ..TopicConfig::default()
+        };
+        self.draw_kafka_values(&mut config);
         let create = CreateTopic {
             id: TopicId(self.rng.uuid()),
             name: name(number),
             default_namespace: "default".to_owned(),
             partitions: self.rng.within(1, 2) as u32,
             replication_factor: None,
-            config: TopicConfig {
-                durability: Some(durability),
-                ..TopicConfig::default()
-            },
+            config,
             create_time_ms: WALL_MS,
         };
         let by = self.any_broker();
         self.propose(by, &Command::CreateTopic(create));
+    }
+
+    /// Sets each of [`KAFKA_VALUES`] for one topic in four.
+    fn draw_kafka_values(&mut self, config: &mut TopicConfig) {
+        for (key, value) in KAFKA_VALUES {
+            if self.rng.below(4) == 0 {
+                config.set_kafka(key, value).expect("Kafka accepts it");
+            }
+        }
     }
 }
 

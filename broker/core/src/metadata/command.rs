@@ -172,8 +172,11 @@ impl Command {
             }
             Command::RegisterBroker(register) if !register.addresses.is_empty() => GROUPS_LEVEL,
             Command::InitNamedProducer(init) if init.time_ms != 0 => GROUPS_LEVEL,
+            Command::CreateTopic(create) if create.name.is_long() => KAFKA_LEVEL,
             Command::CreateTopic(create) => create.config.feature_level(),
-            Command::UpdateTopic(update) if update.replication_factor.is_some() => REPLICAS_LEVEL,
+            Command::UpdateTopic(update) if update.replication_factor.is_some() => {
+                update.config.feature_level().max(REPLICAS_LEVEL)
+            }
             Command::UpdateTopic(update) => update.config.feature_level(),
             Command::DeleteTopic(delete) if delete.tiered => TIER_LEVEL,
             Command::CommitTierHeads(_)

@@ -27,7 +27,7 @@ use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 
 use super::applied::Applied;
-use super::command::{Command, FEATURE_LEVEL, FormCluster};
+use super::command::{Command, FEATURE_LEVEL, FormCluster, KAFKA_LEVEL};
 use super::parts::{
     Broker, Cluster, DisruptionToken, NamedProducer, Partition, Tombstone, Topic, TopicDefaults,
 };
@@ -153,6 +153,16 @@ impl Image {
     /// Level of formats and commands in use.
     pub fn feature_level(&self) -> u32 {
         self.feature_level
+    }
+
+    /// Whether the cluster is at a feature level, or can be raised to it.
+    pub fn supports(&self, level: u32) -> bool {
+        self.feature_level >= level || self.brokers().all(|it| it.feature_level_max >= level)
+    }
+
+    /// Whether every broker of this feature level can read a name. No topic has a name that fails this.
+    pub fn can_store(&self, name: &TopicName) -> bool {
+        !name.is_long() || self.feature_level >= KAFKA_LEVEL
     }
 
     /// The cluster, once it is formed.

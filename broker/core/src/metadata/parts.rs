@@ -127,10 +127,15 @@ impl Topic {
 
     /// How many replicas have to be in sync for anything to be committed. A topic that does not say
     /// goes by the cluster's rule: two where there are three replicas or more, else one. While it grows
-    /// the old number holds, until each of its partitions has two in sync.
+    /// the old number holds, until each of its partitions has two in sync. A minimum from a Kafka client is capped at the
+    /// replication factor.
     pub fn min_in_sync(&self) -> u32 {
         let rule = 1 + u32::from(self.two_in_sync);
-        self.config.min_in_sync_replicas.unwrap_or(rule)
+        let min = self.config.min_in_sync_replicas.unwrap_or(rule);
+        match self.config.kafka.caps_min_in_sync() {
+            true => min.min(self.replication_factor),
+            false => min,
+        }
     }
 
     /// In-sync sets have changed: it may have grown so far that the cluster's rule holds.

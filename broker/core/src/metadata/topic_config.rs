@@ -3,6 +3,8 @@
 use headwater_record::Compression;
 use headwater_settings::{Setting, TOPIC_SETTINGS, topic_settings};
 
+use super::command::KAFKA_LEVEL;
+use super::kafka_config::KafkaValues;
 use crate::limits::REPLICATION_FACTOR_MAX;
 
 /// When a batch counts as stored.
@@ -52,6 +54,8 @@ macro_rules! configs {
         #[derive(Clone, PartialEq, Eq, Debug, Default)]
         pub struct TopicConfig {
             $(#[doc = $help] pub $name: Option<$type>,)*
+            /// Values from Kafka clients that the other fields do not hold exactly.
+            pub kafka: KafkaValues,
         }
 
         /// Settings in force: a topic's own over the broker's defaults.
@@ -81,16 +85,23 @@ macro_rules! configs {
                 Ok(())
             }
 
-            /// Takes the named settings from another; what is absent there follows the defaults again.
+            /// Takes the named settings from another; what is absent there follows the defaults again. A named
+            /// setting loses its Kafka value, unless [`KafkaValues::NAME`] is named too.
             pub fn take(&mut self, names: &[&str], from: &TopicConfig) {
                 $(if names.contains(&stringify!($name)) {
                     self.$name = from.$name;
                 })*
+                match names.contains(&KafkaValues::NAME) {
+                    true => self.kafka = from.kafka.clone(),
+                    false => self.kafka.forget(names),
+                }
             }
 
             /// What is in force where these are a topic's own settings.
             pub fn effective(&self, defaults: &EffectiveConfig) -> EffectiveConfig {
-                EffectiveConfig { $($name: self.$name.unwrap_or(defaults.$name),)* }
+                let mut config = EffectiveConfig { $($name: self.$name.unwrap_or(defaults.$name),)* };
+                self.kafka.apply(&mut config);
+                config
             }
         }
 
@@ -103,7 +114,7 @@ macro_rules! configs {
 
         impl From<EffectiveConfig> for TopicConfig {
             fn from(config: EffectiveConfig) -> TopicConfig {
-                TopicConfig { $($name: Some(config.$name),)* }
+                TopicConfig { $($name: Some(config.$name),)* kafka: KafkaValues::default() }
             }
         }
     };
@@ -243,7 +254,7 @@ pub struct ConfigError {
 ///
 /// It is more than the broker's configuration takes for all topics: clients write the greatest number where they want no
 /// bound. It is less where they write 0 and do not mean that everything is to be deleted.
-fn allowed(setting: &Setting, replicas: u32) -> (u64, u64, &'static str) {
+pub(super) fn allowed(setting: &Setting, replicas: u32) -> (u64, u64, &'static str) {
     const NUMBER_MAX: u64 = i64::MAX as u64;
     let (least, most) = setting.form.range();
     match setting.name {
@@ -280,6 +291,10 @@ fn refused(setting: &Setting, given: i64, replicas: u32) -> ConfigError {
 impl TopicConfig {
     /// Whether every setting lies in its range. `replication_factor` is the topic's.
     pub fn validate(&self, replication_factor: u32) -> Result<(), ConfigError> {
+        let replication_factor = match self.kafka.caps_min_in_sync() {
+            true => REPLICATION_FACTOR_MAX,
+            false => replication_factor,
+        };
         for setting in TOPIC_SETTINGS {
             let (least, most, _) = allowed(setting, replication_factor);
             let given = self.get(setting).unwrap_or(-1);
@@ -293,6 +308,9 @@ impl TopicConfig {
 
     /// The feature level that these settings need.
     pub(super) fn feature_level(&self) -> u32 {
+        if !self.kafka.is_empty() {
+            return KAFKA_LEVEL;
+        }
         let given = TOPIC_SETTINGS
             .iter()
             .filter(|setting| self.get(setting).is_some());

@@ -16,11 +16,14 @@ mod tests;
 mod tier;
 mod topic;
 
+use std::collections::BTreeMap;
+
 pub(crate) use command::{decode_command, encode_command};
 use headwater_record::{LeaderEpoch, Offset};
 use headwater_settings::topic_settings;
 pub(crate) use image::{decode_image, encode_image};
 
+use super::kafka_config::KafkaValues;
 use super::tier::TierHead;
 use super::topic_config::{TopicConfig, Value};
 use crate::names::{ProducerName, TopicName};
@@ -108,11 +111,14 @@ macro_rules! message {
         #[derive(Clone, PartialEq, prost::Message)]
         struct ConfigMessage {
             $(#[prost(int64, optional, tag = $tag)] $name: Option<i64>,)*
+            #[prost(btree_map = "string, string", tag = "100")]
+            kafka: BTreeMap<String, String>,
         }
 
         impl From<&TopicConfig> for ConfigMessage {
             fn from(config: &TopicConfig) -> ConfigMessage {
-                let mut message = ConfigMessage { $($name: config.$name.map(Value::number),)* };
+                let kafka = config.kafka.iter().map(|(key, value)| (key.into(), value.into())).collect();
+                let mut message = ConfigMessage { $($name: config.$name.map(Value::number),)* kafka };
                 message.compression = message.compression.map(|number| number - 1);
                 message
             }
@@ -123,7 +129,8 @@ macro_rules! message {
                 let mut message = message.unwrap_or_default();
                 // Kafka's numbers, which are those of the API less 1.
                 message.compression = message.compression.map(|number| number.saturating_add(1));
-                Ok(TopicConfig { $($name: setting(stringify!($name), message.$name)?,)* })
+                let kafka = KafkaValues::read(message.kafka).map_err(|key| malformed("invalid Kafka key", key))?;
+                Ok(TopicConfig { $($name: setting(stringify!($name), message.$name)?,)* kafka })
             }
         }
     };

@@ -13,6 +13,8 @@ pub struct ReplicaConfig {
     pub message_bytes_max: usize,
     /// How far ahead of this broker's wall clock a record's timestamp may be, in milliseconds.
     pub timestamp_ahead_ms_max: u64,
+    /// The same for the past; `None` is no limit.
+    pub timestamp_behind_ms_max: Option<u64>,
     /// How many in-sync replicas `Acks::All` and the high watermark demand.
     pub min_in_sync: usize,
     /// In class `replicated`, sync at most this long after the first unsynced byte, in

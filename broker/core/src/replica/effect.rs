@@ -252,6 +252,16 @@ pub enum Refusal {
         /// The topic's `timestamp_ahead_ms_max`.
         ahead_ms_max: u64,
     },
+    /// A record is too old. Only topics of feature level 8 have such a limit.
+    #[error(
+        "record timestamp {timestamp_ms} is more than {behind_ms_max} ms behind the broker's clock"
+    )]
+    TimestampBehind {
+        /// The batch's smallest timestamp.
+        timestamp_ms: i64,
+        /// The topic's `message.timestamp.before.max.ms`.
+        behind_ms_max: u64,
+    },
     /// The log does not end where the client expects.
     #[error("the next offset is {actual}, the request expected {expected}")]
     OffsetMismatch {

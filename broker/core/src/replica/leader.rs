@@ -5,6 +5,7 @@
 //! enough members. A broker that is alone is a set of one. The leader sees who keeps pace, and asks the
 //! metadata for another set.
 
+mod age;
 mod append;
 mod deletion;
 mod duplicate;

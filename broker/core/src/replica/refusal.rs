@@ -12,6 +12,7 @@ impl Refusal {
             Refusal::ControlBatch => Reason::ControlBatch,
             Refusal::Transactional => Reason::TransactionalBatch,
             Refusal::TimestampAhead { .. } => Reason::TimestampAhead,
+            Refusal::TimestampBehind { .. } => Reason::TimestampBehind,
             Refusal::OffsetMismatch { .. } => Reason::OffsetMismatch,
             Refusal::OrderBroken => Reason::OrderBroken,
             Refusal::Fenced { .. } => Reason::Fenced,
@@ -34,7 +35,9 @@ impl Refusal {
             Refusal::TooLarge { .. } | Refusal::ControlBatch | Refusal::Transactional => {
                 Some("batch")
             }
-            Refusal::TimestampAhead { .. } => Some("timestamp_ms"),
+            Refusal::TimestampAhead { .. } | Refusal::TimestampBehind { .. } => {
+                Some("timestamp_ms")
+            }
             Refusal::AboveHighWatermark { .. } => Some("before_offset"),
             _ => None,
         }

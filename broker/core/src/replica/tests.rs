@@ -1,5 +1,6 @@
 //! A replica on a simulated disk, turn by turn: what is answered when, and what is refused.
 
+mod age;
 mod committed;
 mod duplicate;
 mod follower;
@@ -43,6 +44,7 @@ fn config(durability: Durability) -> ReplicaConfig {
         durability,
         message_bytes_max: 1 << 20,
         timestamp_ahead_ms_max: 3_600_000,
+        timestamp_behind_ms_max: None,
         min_in_sync: 1,
         background_sync_ms: 10_000,
         uses_reserve: false,

@@ -34,7 +34,7 @@ topics:
   segment_time: 1d  # default
   durability: fsync  # default
   compression: none  # default
-  message_bytes_max: 1MiB  # default
+  message_bytes_max: 1048588B  # default
   timestamp_ahead_max: 1h  # default
   tiering: true  # default
   local_retention_time: 1d  # default

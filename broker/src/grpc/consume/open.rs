@@ -139,6 +139,11 @@ fn subscription(
         .iter()
         .map(|topic| broker.topic_name("topics", topic));
     let topics: Vec<TopicName> = topics.collect::<Result<_, _>>()?;
+    if let Some(topic) = topics.iter().find(|it| !broker.image().can_store(it)) {
+        let message =
+            format!("create {topic} first, because its name needs a higher feature level");
+        return Err(BrokerError::invalid("topics", message));
+    }
     let invalid = |field: &'static str| {
         move |error: SubscriptionError| BrokerError::invalid(field, error.to_string())
     };

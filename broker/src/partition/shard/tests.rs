@@ -148,6 +148,7 @@ fn config() -> ReplicaConfig {
         durability: Durability::Fsync,
         message_bytes_max: 1 << 20,
         timestamp_ahead_ms_max: 3_600_000,
+        timestamp_behind_ms_max: None,
         min_in_sync: 1,
         background_sync_ms: 10_000,
         uses_reserve: false,

@@ -141,7 +141,10 @@ impl ElectionRule {
     pub(super) fn of(topic: &Topic, default_durability: Durability) -> ElectionRule {
         ElectionRule {
             min_in_sync: topic.min_in_sync(),
-            durability: topic.config.durability.unwrap_or(default_durability),
+            durability: match topic.config.kafka.requires_fsync() {
+                true => Durability::Fsync,
+                false => topic.config.durability.unwrap_or(default_durability),
+            },
         }
     }
 }

@@ -10,6 +10,7 @@ use crate::ids::TopicId;
 use crate::limits::{GROUPS_TOPIC_PARTITIONS, GROUPS_TOPIC_SEGMENT_BYTES};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{CreateGroupsTopic, REPLICAS_LEVEL};
+use crate::metadata::kafka_config::KafkaValues;
 use crate::metadata::parts::Topic;
 use crate::metadata::refused::Refused;
 use crate::metadata::topic_config::{CleanupPolicy, Durability, Retention, TopicConfig};
@@ -92,5 +93,6 @@ fn config(min_in_sync_replicas: Option<u32>) -> TopicConfig {
         tiering: Some(false),
         local_retention_ms: Some(Retention::Unbounded),
         local_retention_bytes: Some(Retention::Unbounded),
+        kafka: KafkaValues::default(),
     }
 }

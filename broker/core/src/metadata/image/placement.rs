@@ -36,7 +36,7 @@ impl Image {
     }
 
     /// Whether the cluster's rule asks for two replicas in sync, of a new topic.
-    pub(super) fn wants_two_in_sync(&self, replication_factor: u32) -> bool {
+    pub fn wants_two_in_sync(&self, replication_factor: u32) -> bool {
         self.feature_level >= REPLICAS_LEVEL && replication_factor > 2
     }
 

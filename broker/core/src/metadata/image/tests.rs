@@ -5,6 +5,7 @@ mod disruption;
 mod duty;
 mod elections;
 mod groups;
+mod kafka_values;
 mod moves;
 mod placement;
 mod producers;

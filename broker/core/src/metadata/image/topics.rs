@@ -10,14 +10,16 @@ use super::brokers::invalid;
 use super::placement::holders;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{
-    NEAREST_NAMES_COMPARED_MAX, NEAREST_NAMES_MAX, NUMBER_MAX, REPLICATION_FACTOR_MAX,
-    TOMBSTONE_HEADS_MAX, TOMBSTONES_MAX, TOPIC_PARTITIONS_MAX, TOPICS_MAX,
+    KAFKA_LONG_VALUES_BYTES_MAX, NAME_BYTES_MAX, NEAREST_NAMES_COMPARED_MAX, NEAREST_NAMES_MAX,
+    NUMBER_MAX, REPLICATION_FACTOR_MAX, TOMBSTONE_HEADS_MAX, TOMBSTONES_MAX, TOPIC_PARTITIONS_MAX,
+    TOPICS_MAX,
 };
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{CreateTopic, DeleteTopic, GROUPS_LEVEL, SAFETY_LEVEL, UpdateTopic};
 use crate::metadata::parts::{Tombstone, Topic, TopicDefaults};
 use crate::metadata::refused::Refused;
 use crate::metadata::tier::TierHead;
+use crate::metadata::topic_config::TopicConfig;
 use crate::names::TopicName;
 
 impl Image {
@@ -70,6 +72,7 @@ impl Image {
 
     pub(super) fn create_topic(&mut self, create: &CreateTopic) -> Result<Applied, Refused> {
         self.check_new_topic(create)?;
+        self.check_kafka_values(create.id, &create.config)?;
         check_partition_count(create.partitions)?;
         let replication_factor = self.replication_factor(create.replication_factor)?;
         create.config.validate(replication_factor)?;
@@ -98,6 +101,12 @@ impl Image {
             });
         }
         self.check_new_id(create.id)?;
+        if create.name.is_long() && create.name.namespace() != create.default_namespace {
+            let allowed = format!(
+                "outside the default namespace, give at most {NAME_BYTES_MAX} bytes with the namespace"
+            );
+            return Err(invalid("name", create.name.as_str(), &allowed));
+        }
         let other = create.name.collides_with(&create.default_namespace);
         if let Some(other) = other.filter(|other| self.topics.contains_key(other)) {
             return Err(Refused::TopicNameCollides {
@@ -110,6 +119,21 @@ impl Image {
                 what: "topics",
                 limit: TOPICS_MAX as u64,
                 remedy: "delete some, or use more partitions instead of more topics",
+            });
+        }
+        Ok(())
+    }
+
+    /// Lists of throttled replicas are the only long values, so most commands count nothing.
+    fn check_kafka_values(&self, id: TopicId, config: &TopicConfig) -> Result<(), Refused> {
+        let own = config.kafka.long_bytes();
+        let others = self.topics().filter(|topic| topic.id != id);
+        let others = others.map(|topic| topic.config.kafka.long_bytes());
+        if own > 0 && own + others.sum::<usize>() > KAFKA_LONG_VALUES_BYTES_MAX {
+            return Err(Refused::LimitExceeded {
+                what: "bytes in lists of throttled replicas",
+                limit: KAFKA_LONG_VALUES_BYTES_MAX as u64,
+                remedy: "delete these settings from some topics",
             });
         }
         Ok(())
@@ -142,6 +166,7 @@ impl Image {
             None => topic.replication_factor,
         };
         config.validate(replication_factor)?;
+        self.check_kafka_values(*id, config)?;
         let present = topic.partitions.len() as u32;
         let asked = partitions.unwrap_or(present);
         check_partition_count(asked)?;

@@ -454,11 +454,11 @@ fn a_newer_version_stops_with_an_error_and_is_not_cut() {
     let disk = SimDisk::new(1);
     let image = filled(&disk, 1).image().clone();
     let mut bytes = log(&disk);
-    let message = LaterEnvelope { feature_level: 8 }.encode_to_vec();
+    let message = LaterEnvelope { feature_level: 9 }.encode_to_vec();
     push_frame(&mut bytes, image.next_revision().0, &message);
     disk.put(Path::new(LOG), &bytes);
-    let expected = "metadata/log was written by a newer version: feature level 8, this one knows \
-                    up to 7; start that version or a newer one";
+    let expected = "metadata/log was written by a newer version: feature level 9, this one knows \
+                    up to 8; start that version or a newer one";
     assert_eq!(open(&disk).unwrap_err().to_string(), expected);
     assert_eq!(log(&disk), bytes);
 }

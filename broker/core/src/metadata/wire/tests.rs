@@ -62,7 +62,27 @@ fn config() -> impl Strategy<Value = TopicConfig> {
                 ..TopicConfig::default()
             },
         )
+        .prop_flat_map(|config| {
+            (
+                Just(config),
+                proptest::sample::subsequence(&KAFKA_VALUES[..], 0..3),
+            )
+        })
+        .prop_map(|(mut config, values)| {
+            for (key, value) in values {
+                config.set_kafka(key, value).unwrap();
+            }
+            config
+        })
 }
+
+static KAFKA_VALUES: [(&str, &str); 5] = [
+    ("cleanup.policy", ""),
+    ("flush.messages", "1"),
+    ("min.cleanable.dirty.ratio", "1e-5"),
+    ("min.insync.replicas", "20"),
+    ("retention.ms", "0"),
+];
 
 /// Heads of few partitions, so that some follow others.
 fn head_commit() -> impl Strategy<Value = TierHeadCommit> {
@@ -297,14 +317,14 @@ struct LaterEnvelope {
 #[test]
 fn a_command_of_a_higher_feature_level_is_never_skipped() {
     let later = LaterEnvelope {
-        feature_level: 8,
+        feature_level: 9,
         body: vec![1],
     }
     .encode_to_vec();
     let newer = WireError::Newer {
         what: "feature level",
-        found: 8,
-        known: 7,
+        found: 9,
+        known: 8,
     };
     assert_eq!(decode_command(&later), Err(newer));
 }

@@ -3,6 +3,7 @@
 use headwater_log::{Appended, ProducerCheck};
 
 use super::Leader;
+use super::age::check_age;
 use super::duplicate::{check_forgotten, is_sent_again};
 use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
 use crate::replica::effect::{Acks, Append, Outcome, Output, Refusal, TurnContext};
@@ -97,6 +98,12 @@ impl Leader {
             Err(Refusal::OutOfOrder { .. } | Refusal::UnknownProducer) if obstacle.is_some() => {}
             Err(refusal) => return Err(refusal),
         }
+        // After the duplicate check, because a stored batch may have become too old when it is retried.
+        check_age(
+            &append.batch,
+            local.config.timestamp_behind_ms_max,
+            context.now.wall_ms,
+        )?;
         if let Some(obstacle) = obstacle {
             return Err(obstacle);
         }

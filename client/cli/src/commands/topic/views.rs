@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_client::types::{Partition, Topic, TopicConfig};
+use headwater_client::types::{CleanupPolicy, Partition, Topic, TopicConfig};
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -118,10 +118,14 @@ impl Answer for TopicList {
                 let found = given.find(|(setting, _)| setting.name == name);
                 found.map_or(String::new(), |(setting, number)| shown(setting, number))
             };
+            let retention = match topic.effective_config.0.cleanup_policy() {
+                CleanupPolicy::Compact => "forever".to_owned(),
+                _ => setting("retention_ms"),
+            };
             vec![
                 topic.name.clone(),
                 topic.partitions.to_string(),
-                setting("retention_ms"),
+                retention,
                 setting("durability"),
                 show_utc(topic.create_time_ms),
             ]
@@ -261,4 +265,27 @@ fn ids(brokers: &[i32]) -> String {
         .map(i32::to_string)
         .collect::<Vec<_>>()
         .join(",")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_compacted_topic_is_listed_as_kept_forever() {
+        let table = |policy: CleanupPolicy| {
+            let effective_config = Some(TopicConfig {
+                retention_ms: Some(604_800_000),
+                cleanup_policy: Some(policy.into()),
+                ..TopicConfig::default()
+            });
+            let topic = Topic {
+                effective_config,
+                ..Topic::default()
+            };
+            TopicList::from(vec![topic]).table()
+        };
+        assert!(table(CleanupPolicy::Compact).contains("forever"));
+        assert!(table(CleanupPolicy::CompactAndDelete).contains("7d"));
+    }
 }

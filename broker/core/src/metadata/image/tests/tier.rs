@@ -376,11 +376,11 @@ fn an_image_of_before_the_tier_takes_nothing_of_it_until_its_level_is_raised() {
 #[test]
 fn a_level_is_raised_only_as_far_as_every_broker_knows() {
     let mut image = cluster(2);
-    let message = "feature level 8 is above 7, the highest that all brokers support; upgrade them";
-    let raise = Command::RaiseFeatureLevel { level: 8 };
+    let message = "feature level 9 is above 8, the highest that all brokers support; upgrade them";
+    let raise = Command::RaiseFeatureLevel { level: 9 };
     refused(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut newer = registration(1, &[1, 2]);
-    newer.feature_level_max = 8;
+    newer.feature_level_max = 9;
     image.apply(&Command::RegisterBroker(newer)).unwrap();
     refused(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut empty = Image::default();

@@ -1,0 +1,298 @@
+//! A topic's settings under Kafka's names.
+//!
+//! The native settings of a [`TopicConfig`] always stay within their ranges, so that every client can write back what it
+//! has read. A value that they cannot hold exactly is clamped there, and kept as given in [`KafkaValues`]. So are the
+//! values of keys without a native setting.
+
+mod keys;
+mod syntax;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use headwater_settings::{Form, MESSAGE_BYTES_MAX, Setting, TOPIC_SETTINGS};
+
+pub use self::keys::{KAFKA_KEYS, KafkaKey};
+pub use self::syntax::Syntax;
+use super::topic_config::{
+    CleanupPolicy, Durability, EffectiveConfig, TopicConfig, Value as _, allowed,
+};
+use crate::limits::{KAFKA_VALUE_BYTES_MAX, KAFKA_VALUE_BYTES_SHORT};
+
+const MIN_IN_SYNC: &str = "min.insync.replicas";
+
+/// Values that would break a guarantee, with the reason and the remedy.
+const UNSUPPORTED: [(&str, &str, &str); 2] = [
+    (
+        "message.timestamp.type",
+        "LogAppendTime",
+        "batches are stored as sent; use CreateTime",
+    ),
+    (
+        "unclean.leader.election.enable",
+        "true",
+        "acknowledged records are never given up automatically; request an unclean election for a \
+         partition that needs one",
+    ),
+];
+
+/// A rejected Kafka setting.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{key} {problem}")]
+pub struct KafkaConfigError {
+    /// The key as it was given.
+    pub key: String,
+    /// The fault and the remedy, to be read after the key.
+    pub problem: String,
+}
+
+impl KafkaConfigError {
+    /// Truncates the key, so that the message fits into a response.
+    pub fn new(key: &str, problem: impl Into<String>) -> KafkaConfigError {
+        KafkaConfigError {
+            key: key.chars().take(KAFKA_VALUE_BYTES_SHORT).collect(),
+            problem: problem.into(),
+        }
+    }
+}
+
+/// Normalized values of Kafka keys that the native settings do not hold.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct KafkaValues(BTreeMap<&'static str, Arc<str>>);
+
+impl KafkaValues {
+    /// The name that selects these values in [`TopicConfig::take`].
+    pub const NAME: &str = "kafka";
+
+    /// Validates persisted values. Returns the first invalid key.
+    pub(super) fn read(stored: BTreeMap<String, String>) -> Result<KafkaValues, String> {
+        let read = |(name, value): (String, String)| {
+            let key = KafkaKey::find(&name);
+            let key = key.filter(|key| key.syntax.normalize(&value).as_ref() == Some(&value));
+            key.map(|key| (key.name, value.into())).ok_or(name)
+        };
+        let values: Result<_, _> = stored.into_iter().map(read).collect();
+        values.map(KafkaValues)
+    }
+
+    /// The keys and their values.
+    pub fn iter(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        self.0.iter().map(|(name, value)| (*name, &**value))
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The total size of the values that count against the cluster's limit.
+    pub(super) fn long_bytes(&self) -> usize {
+        let sizes = self.0.values().map(|value| value.len());
+        sizes.filter(|size| *size > KAFKA_VALUE_BYTES_SHORT).sum()
+    }
+
+    /// Drops the Kafka values of native settings that were set by their own names.
+    pub(super) fn forget(&mut self, names: &[&str]) {
+        let named = TOPIC_SETTINGS.iter().filter(|it| names.contains(&it.name));
+        for name in named.filter_map(|setting| setting.kafka) {
+            self.0.remove(name);
+        }
+    }
+
+    /// Whether the minimum ISR is capped at the replication factor, as in Kafka. A native minimum may not exceed it.
+    pub(super) fn caps_min_in_sync(&self) -> bool {
+        self.0.contains_key(MIN_IN_SYNC)
+    }
+
+    /// Whether the topic has a flush interval. Syncing every batch satisfies any interval.
+    pub(super) fn requires_fsync(&self) -> bool {
+        self.limit("flush.messages").is_some() || self.limit("flush.ms").is_some()
+    }
+
+    /// The maximum age of a produced record's timestamp, in milliseconds.
+    pub fn timestamp_behind_ms_max(&self) -> Option<u64> {
+        self.limit("message.timestamp.before.max.ms")
+    }
+
+    /// Applies the values that have an effect beyond the native settings.
+    pub(super) fn apply(&self, config: &mut EffectiveConfig) {
+        if self.requires_fsync() {
+            config.durability = Durability::Fsync;
+        }
+        if self.0.get("remote.log.copy.disable").map(|it| &**it) == Some("true") {
+            config.tiering = false;
+        }
+        if let Some(bytes) = self.number("max.message.bytes") {
+            config.message_bytes_max = bytes.min(MESSAGE_BYTES_MAX) as u32;
+        }
+        if let Some(ms) = self.number("message.timestamp.after.max.ms") {
+            config.timestamp_ahead_ms_max = ms;
+        }
+    }
+
+    fn number(&self, name: &str) -> Option<u64> {
+        self.0.get(name)?.parse().ok()
+    }
+
+    /// The largest number means no limit.
+    fn limit(&self, name: &str) -> Option<u64> {
+        self.number(name).filter(|it| *it < i64::MAX as u64)
+    }
+}
+
+impl TopicConfig {
+    /// The value of a key as Kafka prints it, if this configuration sets it.
+    pub fn kafka_value(&self, key: &KafkaKey) -> Option<String> {
+        let kept = self.kafka.0.get(key.name).map(ToString::to_string);
+        kept.or_else(|| {
+            let setting = key.setting()?;
+            Some(print(setting, self.get(setting)?))
+        })
+    }
+
+    /// Sets a key. Call [`TopicConfig::check_kafka`] after the last change.
+    ///
+    /// # Errors
+    /// If Kafka rejects the key or the value, or if the value would break a guarantee.
+    pub fn set_kafka(&mut self, name: &str, text: &str) -> Result<(), KafkaConfigError> {
+        let rejected = |problem: String| KafkaConfigError::new(name, problem);
+        let key = KafkaKey::find(name);
+        let key = key.ok_or_else(|| rejected("is not a topic setting".to_owned()))?;
+        if text.len() > KAFKA_VALUE_BYTES_MAX {
+            let size = text.len();
+            let problem = format!("has {size} bytes; give at most {KAFKA_VALUE_BYTES_MAX}");
+            return Err(rejected(problem));
+        }
+        let value = key.syntax.normalize(text).ok_or_else(|| {
+            let quoted: String = text.chars().take(KAFKA_VALUE_BYTES_SHORT).collect();
+            rejected(format!("is {quoted:?}; give {}", key.syntax.allowed()))
+        })?;
+        let mut unsupported = UNSUPPORTED.iter();
+        if let Some((.., why)) = unsupported.find(|it| (it.0, it.1) == (name, &value)) {
+            return Err(rejected(format!("cannot be {value}: {why}")));
+        }
+        let mut is_exact = false;
+        if let Some(setting) = key.setting() {
+            let number = clamp(setting, &value);
+            let set = self.set(setting, number);
+            set.expect("a clamped number is a value of its setting");
+            // Any higher minimum may exceed the replication factor later.
+            is_exact = print(setting, number) == value && (name != MIN_IN_SYNC || number == 1);
+        }
+        match is_exact {
+            true => self.kafka.0.remove(name),
+            false => self.kafka.0.insert(key.name, value.into()),
+        };
+        Ok(())
+    }
+
+    /// Returns a key to its default. As in Kafka, an unknown key is ignored.
+    pub fn delete_kafka(&mut self, name: &str) {
+        self.kafka.0.remove(name);
+        if let Some(setting) = KafkaKey::find(name).and_then(KafkaKey::setting) {
+            self.take(&[setting.name], &TopicConfig::default());
+        }
+    }
+
+    /// Adds the items that a list lacks.
+    ///
+    /// # Errors
+    /// If the key is not a list, or the result is invalid.
+    pub fn append_kafka(&mut self, name: &str, items: &str) -> Result<(), KafkaConfigError> {
+        let present = self.kafka_list(name)?;
+        let mut list: Vec<&str> = present.split(',').filter(|it| !it.is_empty()).collect();
+        let mut seen: BTreeSet<&str> = list.iter().copied().collect();
+        list.extend(split(items).filter(|item| seen.insert(item)));
+        self.set_kafka(name, &list.join(","))
+    }
+
+    /// Removes items from a list, each at most once.
+    ///
+    /// # Errors
+    /// If the key is not a list.
+    pub fn subtract_kafka(&mut self, name: &str, items: &str) -> Result<(), KafkaConfigError> {
+        let present = self.kafka_list(name)?;
+        let mut removals: BTreeMap<&str, usize> = BTreeMap::new();
+        split(items).for_each(|item| *removals.entry(item).or_default() += 1);
+        let stays = |item: &&str| match removals.get_mut(*item) {
+            Some(count @ 1..) => {
+                *count -= 1;
+                false
+            }
+            _ => !item.is_empty(),
+        };
+        let list: Vec<&str> = present.split(',').filter(stays).collect();
+        self.set_kafka(name, &list.join(","))
+    }
+
+    fn kafka_list(&self, name: &str) -> Result<String, KafkaConfigError> {
+        let key = KafkaKey::find(name).filter(|key| key.syntax.is_list());
+        let key = key.ok_or_else(|| KafkaConfigError::new(name, "is not a list; use SET"))?;
+        let default = || key.default.unwrap_or_default().to_owned();
+        Ok(self.kafka_value(key).unwrap_or_else(default))
+    }
+
+    /// Validates the keys that depend on each other.
+    ///
+    /// # Errors
+    /// If they conflict.
+    pub fn check_kafka(&self) -> Result<(), KafkaConfigError> {
+        let (min, max) = ("min.compaction.lag.ms", "max.compaction.lag.ms");
+        match (self.kafka.number(min), self.kafka.number(max)) {
+            (Some(least), Some(most)) if least > most => {
+                let problem = format!("is {least}; give at most {max}, which is {most}");
+                Err(KafkaConfigError::new(min, problem))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Drops the Kafka values that brokers below feature level 8 accept without storing them. Clients that set only those
+    /// keep working during an upgrade.
+    pub fn drop_redundant_kafka_values(&mut self) {
+        self.kafka.0.retain(|name, value| {
+            let key = KafkaKey::find(name).expect("only known keys are kept");
+            let is_redundant = match key.setting() {
+                None => key.default == Some(value),
+                Some(setting) => match value.parse::<i64>() {
+                    Ok(number) => clamp(setting, value) == number,
+                    Err(_) => !value.is_empty(),
+                },
+            };
+            !is_redundant
+        });
+    }
+}
+
+/// Java's `String.split`, which drops empty items at the end.
+fn split(items: &str) -> impl Iterator<Item = &str> {
+    items.trim_end_matches(',').split(',')
+}
+
+/// The native number for a normalized value. Retention is never shortened.
+fn clamp(setting: &Setting, value: &str) -> i64 {
+    let (least, most, _) = allowed(setting, u32::MAX);
+    match (setting.form, value.parse::<u64>()) {
+        (Form::Switch, _) => i64::from(value == "true"),
+        (Form::Choice(_), _) => match (value.contains("compact"), value.contains("delete")) {
+            (false, true) => CleanupPolicy::Delete.number(),
+            (true, true) => CleanupPolicy::CompactAndDelete.number(),
+            // An empty list keeps everything too.
+            (_, false) => CleanupPolicy::Compact.number(),
+        },
+        (Form::TimeOrForever(..), Ok(ms)) if ms > most => -1,
+        (_, Ok(number)) => number.clamp(least, most).number(),
+        (_, Err(_)) => -1,
+    }
+}
+
+/// A native number as Kafka prints it.
+fn print(setting: &Setting, number: i64) -> String {
+    match setting.form {
+        Form::Choice(_) => setting.form.plain(number).replace("_and_", ","),
+        // Kafka's number for local copies that are kept as long as the records.
+        _ if number == -1 && setting.name.starts_with("local_retention") => "-2".to_owned(),
+        form => form.plain(number),
+    }
+}

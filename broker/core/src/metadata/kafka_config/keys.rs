@@ -1,0 +1,84 @@
+//! The topic settings of Kafka 4.3.
+
+use headwater_settings::{Setting, TOPIC_SETTINGS};
+
+use super::syntax::Syntax::{self, Boolean, GzipLevel, Int, Long, Policies, Ratio, Replicas, Word};
+
+/// A topic setting under Kafka's name.
+#[derive(Debug)]
+pub struct KafkaKey {
+    /// Its name, such as `retention.ms`.
+    pub name: &'static str,
+    /// The values that Kafka accepts.
+    pub syntax: Syntax,
+    /// Kafka's default. A key without one is described only where it is set.
+    pub default: Option<&'static str>,
+    /// The broker setting that supplies the default in Kafka.
+    pub broker_key: Option<&'static str>,
+}
+
+impl KafkaKey {
+    /// The key of this name.
+    pub fn find(name: &str) -> Option<&'static KafkaKey> {
+        KAFKA_KEYS.iter().find(|key| key.name == name)
+    }
+
+    /// The native setting with the same meaning.
+    pub fn setting(&self) -> Option<&'static Setting> {
+        TOPIC_SETTINGS.iter().find(|it| it.kafka == Some(self.name))
+    }
+}
+
+const INT_MAX: i32 = i32::MAX;
+const NO_LIMIT: Option<&str> = Some("9223372036854775807");
+const CODECS: &[&str] = &["producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"];
+const TIMESTAMP_TYPES: &[&str] = &["CreateTime", "LogAppendTime"];
+
+macro_rules! keys {
+    ($($name:literal: $syntax:expr, $default:expr, $broker_key:expr;)*) => {
+        /// Every key, by name.
+        pub static KAFKA_KEYS: &[KafkaKey] = &[$(KafkaKey {
+            name: $name,
+            syntax: $syntax,
+            default: $default,
+            broker_key: $broker_key,
+        }),*];
+    };
+}
+
+keys! {
+    "cleanup.policy": Policies, Some("delete"), Some("log.cleanup.policy");
+    "compression.gzip.level": GzipLevel, Some("-1"), Some("compression.gzip.level");
+    "compression.lz4.level": Int(1, 17), Some("9"), Some("compression.lz4.level");
+    "compression.type": Word(CODECS), Some("producer"), Some("compression.type");
+    "compression.zstd.level": Int(-131_072, 22), Some("3"), Some("compression.zstd.level");
+    "delete.retention.ms": Long(0), Some("86400000"), Some("log.cleaner.delete.retention.ms");
+    "file.delete.delay.ms": Long(0), Some("60000"), Some("log.segment.delete.delay.ms");
+    "flush.messages": Long(1), NO_LIMIT, Some("log.flush.interval.messages");
+    "flush.ms": Long(0), NO_LIMIT, Some("log.flush.interval.ms");
+    "follower.replication.throttled.replicas": Replicas, Some(""), None;
+    "index.interval.bytes": Int(0, INT_MAX), Some("4096"), Some("log.index.interval.bytes");
+    "internal.segment.bytes": Int(i32::MIN, INT_MAX), None, None;
+    "leader.replication.throttled.replicas": Replicas, Some(""), None;
+    "local.retention.bytes": Long(-2), Some("-2"), Some("log.local.retention.bytes");
+    "local.retention.ms": Long(-2), Some("-2"), Some("log.local.retention.ms");
+    "max.compaction.lag.ms": Long(1), NO_LIMIT, Some("log.cleaner.max.compaction.lag.ms");
+    "max.message.bytes": Int(0, INT_MAX), Some("1048588"), Some("message.max.bytes");
+    "message.timestamp.after.max.ms": Long(0), Some("3600000"), Some("log.message.timestamp.after.max.ms");
+    "message.timestamp.before.max.ms": Long(0), NO_LIMIT, Some("log.message.timestamp.before.max.ms");
+    "message.timestamp.type": Word(TIMESTAMP_TYPES), Some("CreateTime"), Some("log.message.timestamp.type");
+    "min.cleanable.dirty.ratio": Ratio, Some("0.5"), Some("log.cleaner.min.cleanable.ratio");
+    "min.compaction.lag.ms": Long(0), Some("0"), Some("log.cleaner.min.compaction.lag.ms");
+    "min.insync.replicas": Int(1, INT_MAX), Some("1"), Some("min.insync.replicas");
+    "preallocate": Boolean, Some("false"), Some("log.preallocate");
+    "remote.log.copy.disable": Boolean, Some("false"), None;
+    "remote.log.delete.on.disable": Boolean, Some("false"), None;
+    "remote.storage.enable": Boolean, Some("false"), None;
+    "retention.bytes": Long(i64::MIN), Some("-1"), Some("log.retention.bytes");
+    "retention.ms": Long(-1), Some("604800000"), Some("log.retention.ms");
+    "segment.bytes": Int(1 << 20, INT_MAX), Some("1073741824"), Some("log.segment.bytes");
+    "segment.index.bytes": Int(4, INT_MAX), Some("10485760"), Some("log.index.size.max.bytes");
+    "segment.jitter.ms": Long(0), Some("0"), Some("log.roll.jitter.ms");
+    "segment.ms": Long(1), Some("604800000"), Some("log.roll.ms");
+    "unclean.leader.election.enable": Boolean, Some("false"), Some("unclean.leader.election.enable");
+}

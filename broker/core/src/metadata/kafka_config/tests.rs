@@ -1,0 +1,89 @@
+use super::*;
+use crate::metadata::{KAFKA_LEVEL, Retention};
+
+fn with(values: &[(&str, &str)]) -> TopicConfig {
+    let mut config = TopicConfig::default();
+    for (name, value) in values {
+        config.set_kafka(name, value).unwrap();
+    }
+    config
+}
+
+fn effective(name: &str, value: &str) -> EffectiveConfig {
+    with(&[(name, value)]).effective(&EffectiveConfig::default())
+}
+
+#[test]
+fn every_accepted_value_is_kept_and_leaves_valid_native_settings() {
+    let powers = (0..63).flat_map(|bits| [(1 << bits) - 1, 1 << bits, -(1_i64 << bits)]);
+    let numbers: Vec<i64> = powers.chain([i64::MIN, i64::MAX]).collect();
+    for key in KAFKA_KEYS {
+        let texts = numbers.iter().map(ToString::to_string);
+        let mut accepted = 0;
+        for text in texts.chain(key.default.map(str::to_owned)) {
+            let mut config = TopicConfig::default();
+            if config.set_kafka(key.name, &text).is_ok() {
+                assert_eq!(config.kafka_value(key), key.syntax.normalize(&text));
+                assert_eq!(config.validate(1), Ok(()), "{} = {text}", key.name);
+                accepted += 1;
+            }
+        }
+        assert!(accepted > 0, "{}", key.name);
+    }
+    let names = TOPIC_SETTINGS.iter().filter_map(|setting| setting.kafka);
+    assert!(names.map(KafkaKey::find).all(|key| key.is_some()));
+}
+
+#[test]
+fn clamping_never_shortens_retention() {
+    let kept = |name, value| effective(name, value).kept();
+    assert_eq!(kept("retention.ms", "0").0, Some(1));
+    assert_eq!(kept("retention.ms", "3153600000001").0, None);
+    assert_eq!(kept("retention.bytes", "0").1, Some(1));
+    assert_eq!(kept("retention.bytes", "-7").1, None);
+    assert_eq!(kept("cleanup.policy", ""), (None, None));
+    let local = effective("local.retention.ms", "3153600000001").local_retention_ms;
+    assert_eq!(local, Retention::Unbounded);
+}
+
+#[test]
+fn a_topic_that_disables_copying_uploads_nothing() {
+    assert!(!effective("remote.log.copy.disable", "true").tiering);
+    assert!(effective("remote.log.copy.disable", "false").tiering);
+}
+
+#[test]
+fn only_values_that_older_brokers_reject_need_the_new_feature_level() {
+    let level = |name, value| {
+        let mut config = with(&[(name, value)]);
+        config.drop_redundant_kafka_values();
+        config.feature_level()
+    };
+    for (name, value) in [
+        ("retention.ms", "1"),
+        ("cleanup.policy", "delete,compact"),
+        ("message.timestamp.type", "CreateTime"),
+        ("min.insync.replicas", "2"),
+        ("local.retention.ms", "-1"),
+    ] {
+        assert!(level(name, value) < KAFKA_LEVEL, "{name}");
+    }
+    for (name, value) in [
+        ("retention.ms", "0"),
+        ("cleanup.policy", ""),
+        ("flush.messages", "1"),
+        ("min.insync.replicas", "16"),
+        ("max.message.bytes", "20971520"),
+    ] {
+        assert_eq!(level(name, value), KAFKA_LEVEL, "{name}");
+    }
+}
+
+#[test]
+fn persisted_values_are_validated() {
+    let read = |name: &str, value: &str| {
+        KafkaValues::read([(name.to_owned(), value.to_owned())].into()).is_ok()
+    };
+    assert!(read("flush.ms", "5"));
+    assert!(!read("flush.ms", "05") && !read("flush.ms", "-1") && !read("flush", "5"));
+}

@@ -1,0 +1,38 @@
+//! The limit on the age of produced records.
+
+use headwater_record::Batch;
+use headwater_settings::MESSAGE_BYTES_MAX;
+
+use crate::replica::Refusal;
+
+/// Kafka's timestamp of a record that has none.
+const NO_TIMESTAMP: i64 = -1;
+
+/// The header lacks the smallest timestamp, so a topic with a limit pays for reading the records. Where they cannot be read
+/// within the memory bound, the header's first timestamp stands for them.
+pub(super) fn check_age(
+    batch: &Batch,
+    behind_ms_max: Option<u64>,
+    now_ms: i64,
+) -> Result<(), Refusal> {
+    let Some(behind_ms_max) = behind_ms_max else {
+        return Ok(());
+    };
+    let is_set = |timestamp_ms: &i64| *timestamp_ms != NO_TIMESTAMP;
+    let smallest = match batch.iter_records(MESSAGE_BYTES_MAX as usize) {
+        Ok(records) => {
+            let timestamps = records
+                .map_while(Result::ok)
+                .map(|it| it.record.timestamp_ms);
+            timestamps.filter(is_set).min()
+        }
+        Err(_) => Some(batch.header().base_timestamp_ms).filter(is_set),
+    };
+    match smallest.filter(|ms| *ms < now_ms.saturating_sub_unsigned(behind_ms_max)) {
+        Some(timestamp_ms) => Err(Refusal::TimestampBehind {
+            timestamp_ms,
+            behind_ms_max,
+        }),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,139 @@
+//! Sizes of requests, batches and names. Expected values are the responses of Kafka 4.3.1.
+
+use bytes::Bytes;
+use futures::future::join_all;
+use headwater_proto::v1;
+use headwater_wait::{Wait, observe};
+use kafka_protocol::messages::ProduceRequest;
+use kafka_protocol::messages::offset_commit_request::{
+    OffsetCommitRequestPartition, OffsetCommitRequestTopic,
+};
+use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use kafka_protocol::messages::{GroupId, OffsetCommitRequest, OffsetFetchRequest};
+
+use super::configs::{INVALID_TOPIC, create};
+use super::{Client, LISTEN, fetch, produce, start, topic_name};
+use crate::{batch, cluster};
+
+const MESSAGE_TOO_LARGE: i16 = 10;
+
+/// A batch of exactly this size.
+fn sized(bytes: usize) -> Bytes {
+    let of = |value_bytes| batch(&[&"x".repeat(value_bytes)]).bytes().clone();
+    let overhead = of(bytes - 70).len() - (bytes - 70);
+    let sized = of(bytes - overhead);
+    assert_eq!(sized.len(), bytes);
+    sized
+}
+
+#[tokio::test]
+async fn the_batch_size_limit_counts_the_whole_batch() {
+    let (_harness, mut kafka) = start(&[]).await;
+    for (topic, configs, max) in [
+        ("default", &[][..], 1_048_588),
+        ("small", &[("max.message.bytes", "1000")], 1_000),
+        // Kafka would go on to 20 MiB.
+        ("large", &[("max.message.bytes", "20971520")], 16 << 20),
+    ] {
+        assert_eq!(create(&mut kafka, topic, configs).await.0, 0);
+        let stored = produce(&mut kafka, topic, &[sized(max), sized(max + 1)]).await;
+        assert_eq!(stored, [(0, 0), (MESSAGE_TOO_LARGE, -1)], "{topic}");
+    }
+}
+
+/// The brokers have the 512 MiB of a default pod, and forward to each other.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
+    const PARTITIONS: i32 = 100;
+    let mut brokers = cluster::start([(); 2].map(|()| cluster::empty()).into()).await;
+    brokers[0].create("t", PARTITIONS).await;
+    for broker in &brokers {
+        cluster::wait(broker, "t", |partition| partition.isr.len() == 2).await;
+    }
+    let part = PartitionProduceData::default().with_records(Some(sized((1 << 20) - 16)));
+    let parts = (0..PARTITIONS).map(|index| part.clone().with_index(index));
+    let topic = TopicProduceData::default()
+        .with_name(topic_name("t"))
+        .with_partition_data(parts.collect());
+    let request = ProduceRequest::default()
+        .with_acks(-1)
+        .with_topic_data(vec![topic]);
+    let send = async |broker| Client::connect(broker).await.ask(12, &request).await;
+    for response in join_all(brokers.iter().map(send)).await {
+        let parts = &response.responses[0].partition_responses;
+        let codes: Vec<i16> = parts.iter().map(|part| part.error_code).collect();
+        assert_eq!(codes, [0; PARTITIONS as usize]);
+    }
+    for broker in &brokers {
+        let ingest = &broker.broker.facade().memory.ingest;
+        let is_released = async || observe(ingest.used_bytes(), |used| *used == 0);
+        Wait::seconds(30)
+            .until("the memory is released", is_released)
+            .await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_name_of_249_characters_works_through_every_broker() {
+    let name = "n".repeat(249);
+    let brokers = cluster::start([(); 2].map(|()| cluster::empty()).into()).await;
+    let mut kafka = Client::connect(&brokers[0]).await;
+    assert_eq!(
+        create(&mut kafka, &"n".repeat(250), &[]).await.0,
+        INVALID_TOPIC
+    );
+    assert_eq!(create(&mut kafka, &name, &[]).await.0, 0);
+    for (offset, broker) in (0..).zip(&brokers) {
+        cluster::wait(broker, &name, |partition| partition.isr.len() == 2).await;
+        let mut kafka = Client::connect(broker).await;
+        let sent = [batch(&["tea"]).bytes().clone()];
+        assert_eq!(produce(&mut kafka, &name, &sent).await, [(0, offset)]);
+        assert_eq!(fetch(&mut kafka, &name, offset, 1_000).await.0, offset + 1);
+        commit(&mut kafka, &name).await;
+    }
+}
+
+async fn commit(kafka: &mut Client, topic: &str) {
+    let partition = OffsetCommitRequestPartition::default().with_committed_offset(1);
+    let topic = OffsetCommitRequestTopic::default()
+        .with_name(topic_name(topic))
+        .with_partitions(vec![partition]);
+    let request = OffsetCommitRequest::default()
+        .with_group_id(GroupId("g".into()))
+        .with_topics(vec![topic]);
+    let commits = async || {
+        let response = kafka.ask(8, &request).await;
+        observe(response.topics[0].partitions[0].error_code, |code| {
+            *code == 0
+        })
+    };
+    Wait::seconds(30)
+        .until("the coordinator commits", commits)
+        .await;
+}
+
+#[tokio::test]
+async fn a_long_name_survives_a_restart_with_its_offsets() {
+    let name = "n".repeat(249);
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create(&name, 1).await;
+    harness.produce(&name, 0, &["tea"]).await;
+    commit(&mut kafka, &name).await;
+    // Kafka clients would know this one by 250 characters.
+    let elsewhere = format!("shop/{}", &name[4..]);
+    let created = harness
+        .create_with(&elsewhere, 1, v1::TopicConfig::default())
+        .await;
+    assert!(created.unwrap_err().message().contains("249"));
+
+    let harness = harness.restart(&[LISTEN]).await;
+    let request = OffsetFetchRequest::default()
+        .with_group_id(GroupId("g".into()))
+        .with_topics(None);
+    let response = Client::connect(&harness).await.ask(7, &request).await;
+    let topic = &response.topics[0];
+    assert_eq!(
+        (&**topic.name, topic.partitions[0].committed_offset),
+        (&*name, 1)
+    );
+}

@@ -1,0 +1,276 @@
+//! The values of topic settings, and their effects. Expected values are the responses of Kafka 4.3.1.
+
+use bytes::Bytes;
+use headwater_core::metadata::KAFKA_LEVEL;
+use headwater_proto::v1;
+use headwater_record::{BatchBuilder, Compression, Record};
+use prost_types::FieldMask;
+
+use super::configs::{INVALID_CONFIG, SET, TOPIC, alter, create, own, replace};
+use super::{Client, LISTEN, produce, start};
+use crate::old_data::fixture;
+use crate::{Harness, batch};
+
+const INT: i128 = i32::MAX as i128;
+const LONG: i128 = i64::MAX as i128;
+const NO_LIMIT: &str = "9223372036854775807";
+
+/// Sets one value. `shown` is how it is described, or `None` if it is rejected.
+async fn check(kafka: &mut Client, key: &str, value: &str, shown: Option<&str>) {
+    let code = replace(kafka, "t", &[(key, Some(value))]).await;
+    assert_eq!(code, shown.map_or(INVALID_CONFIG, |_| 0), "{key}={value:?}");
+    if let Some(shown) = shown {
+        assert_eq!(own(kafka, "t").await, [format!("{key}={shown}")]);
+    }
+}
+
+#[tokio::test]
+async fn every_number_has_kafkas_range() {
+    let (_harness, mut kafka) = start(&[]).await;
+    create(&mut kafka, "t", &[]).await;
+    for (key, min, max) in [
+        ("compression.gzip.level", 1, 9),
+        ("compression.lz4.level", 1, 17),
+        ("compression.zstd.level", -131_072, 22),
+        ("delete.retention.ms", 0, LONG),
+        ("file.delete.delay.ms", 0, LONG),
+        ("flush.messages", 1, LONG),
+        ("flush.ms", 0, LONG),
+        ("index.interval.bytes", 0, INT),
+        ("internal.segment.bytes", -INT - 1, INT),
+        ("local.retention.bytes", -2, LONG),
+        ("local.retention.ms", -2, LONG),
+        ("max.compaction.lag.ms", 1, LONG),
+        ("max.message.bytes", 0, INT),
+        ("message.timestamp.after.max.ms", 0, LONG),
+        ("message.timestamp.before.max.ms", 0, LONG),
+        ("min.compaction.lag.ms", 0, LONG),
+        ("min.insync.replicas", 1, INT),
+        ("retention.bytes", -LONG - 1, LONG),
+        ("retention.ms", -1, LONG),
+        ("segment.bytes", 1 << 20, INT),
+        ("segment.index.bytes", 4, INT),
+        ("segment.jitter.ms", 0, LONG),
+        ("segment.ms", 1, LONG),
+    ] {
+        for number in [min - 1, min, min + 1, max, max + 1] {
+            let value = number.to_string();
+            let shown = (min..=max).contains(&number).then_some(&*value);
+            check(&mut kafka, key, &value, shown).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn values_are_read_and_shown_with_kafkas_spelling() {
+    const RATIO: &str = "min.cleanable.dirty.ratio";
+    const THROTTLED: &str = "follower.replication.throttled.replicas";
+    let (_harness, mut kafka) = start(&[]).await;
+    create(&mut kafka, "t", &[]).await;
+    for (key, value, shown) in [
+        ("retention.ms", "\t+05\n", Some("5")),
+        ("retention.ms", "-0", Some("0")),
+        ("retention.ms", "5.0", None),
+        ("retention.ms", "\u{a0}5", None),
+        ("retention.ms", "", None),
+        ("Retention.ms", "5", None),
+        ("message.format.version", "3.0", None),
+        ("preallocate", " TRUE ", Some("true")),
+        ("preallocate", "1", None),
+        ("unclean.leader.election.enable", "False", Some("false")),
+        ("remote.storage.enable", "false", Some("false")),
+        ("remote.storage.enable", "true", None),
+        ("message.timestamp.type", " CreateTime", Some("CreateTime")),
+        ("message.timestamp.type", "createtime", None),
+        ("compression.type", " lz4 ", Some("lz4")),
+        ("compression.type", "LZ4", None),
+        ("compression.gzip.level", "-1", Some("-1")),
+        (RATIO, "0.50", Some("0.5")),
+        (RATIO, "1", Some("1.0")),
+        (RATIO, "-0", Some("-0.0")),
+        (RATIO, "5e-1d", Some("0.5")),
+        (RATIO, "0.0001", Some("1.0E-4")),
+        (RATIO, "NaN", Some("NaN")),
+        (RATIO, "nan", None),
+        (RATIO, "1.01", None),
+        ("cleanup.policy", " ", Some("")),
+        ("cleanup.policy", "delete , compact", Some("delete,compact")),
+        (
+            "cleanup.policy",
+            "compact,delete,compact",
+            Some("compact,delete"),
+        ),
+        ("cleanup.policy", "delete,", None),
+        ("cleanup.policy", "Delete", None),
+        (THROTTLED, " * ", Some("*")),
+        (THROTTLED, "0:1, 1:2,", Some("0:1,1:2,")),
+        (THROTTLED, "*,0:1", None),
+        (THROTTLED, "0:", None),
+    ] {
+        check(&mut kafka, key, value, shown).await;
+    }
+    let lags = [
+        ("min.compaction.lag.ms", "10"),
+        ("max.compaction.lag.ms", "9"),
+    ];
+    assert_eq!(create(&mut kafka, "lags", &lags).await.0, INVALID_CONFIG);
+}
+
+/// Kafka accepts both.
+#[tokio::test]
+async fn a_promise_that_cannot_be_kept_is_rejected_by_its_kafka_key() {
+    let (_harness, mut kafka) = start(&[]).await;
+    for (key, value) in [
+        ("message.timestamp.type", "LogAppendTime"),
+        ("unclean.leader.election.enable", "true"),
+    ] {
+        let (code, message) = create(&mut kafka, "t", &[(key, value)]).await;
+        assert_eq!(code, INVALID_CONFIG);
+        assert!(
+            message.starts_with(&format!("{key} cannot be {value}")),
+            "{message}"
+        );
+    }
+}
+
+async fn get(harness: &mut Harness, name: &str) -> v1::Topic {
+    let response = harness
+        .topics
+        .get_topic(message!(GetTopicRequest { name: name }));
+    response.await.unwrap().into_inner().topic.unwrap()
+}
+
+async fn update(harness: &mut Harness, config: v1::TopicConfig, paths: &[&str]) {
+    let topic = message!(Topic {
+        name: "t",
+        config: config
+    });
+    let paths = paths.iter().map(|path| (*path).to_owned()).collect();
+    let request = message!(UpdateTopicRequest {
+        topic: topic,
+        update_mask: FieldMask { paths }
+    });
+    harness.topics.update_topic(request).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_native_change_keeps_the_hints_and_replaces_only_what_it_names() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    let configs = [
+        ("compression.type", "lz4"),
+        ("min.insync.replicas", "2"),
+        ("retention.ms", NO_LIMIT),
+        ("segment.ms", "10000"),
+    ];
+    assert_eq!(create(&mut kafka, "t", &configs).await.0, 0);
+    let topic = get(&mut harness, "t").await;
+    let config = topic.config.unwrap();
+    assert_eq!(
+        (config.retention_ms, config.segment_ms),
+        (Some(-1), Some(60_000))
+    );
+    // Writing back what was read changes nothing.
+    update(&mut harness, config, &["config"]).await;
+    update(&mut harness, config, &[]).await;
+    assert_eq!(get(&mut harness, "t").await.revision, topic.revision);
+
+    update(&mut harness, config, &["config.segment_ms"]).await;
+    let shorter = v1::TopicConfig {
+        retention_ms: Some(5_000),
+        ..config
+    };
+    update(&mut harness, shorter, &["config"]).await;
+    let expected = [
+        "compression.type=lz4",
+        "min.insync.replicas=2",
+        "retention.ms=5000",
+        "segment.ms=60000",
+    ];
+    assert_eq!(own(&mut kafka, "t").await, expected);
+
+    // The operator resets what its resource does not declare, and then finds nothing more to change.
+    update(&mut harness, v1::TopicConfig::default(), &["config"]).await;
+    assert_eq!(
+        get(&mut harness, "t").await.config,
+        Some(v1::TopicConfig::default())
+    );
+    let harness = harness.restart(&[LISTEN]).await;
+    let mut kafka = Client::connect(&harness).await;
+    assert_eq!(own(&mut kafka, "t").await, ["compression.type=lz4"]);
+}
+
+#[tokio::test]
+async fn a_native_value_outside_kafkas_range_can_be_written_back() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    let config = message!(TopicConfig {
+        segment_bytes: 65_536_i64,
+        durability: v1::Durability::Replicated as i32
+    });
+    harness.create_with("t", 1, config).await.unwrap();
+    check(&mut kafka, "segment.bytes", "65536", Some("65536")).await;
+    assert_eq!(get(&mut harness, "t").await.config, Some(config));
+}
+
+#[tokio::test]
+async fn a_flush_interval_makes_a_replicated_topic_sync() {
+    let (mut harness, mut kafka) = start(&[("topics.durability", "replicated")]).await;
+    create(&mut kafka, "t", &[]).await;
+    for (key, value, expected) in [
+        ("flush.messages", "1", v1::Durability::Fsync),
+        ("flush.messages", NO_LIMIT, v1::Durability::Replicated),
+        ("flush.ms", "0", v1::Durability::Fsync),
+    ] {
+        check(&mut kafka, key, value, Some(value)).await;
+        let effective = get(&mut harness, "t").await.effective_config.unwrap();
+        assert_eq!(effective.durability(), expected, "{key}={value}");
+    }
+}
+
+#[tokio::test]
+async fn a_minimum_isr_above_the_replication_factor_does_not_stop_writes() {
+    let (_harness, mut kafka) = start(&[]).await;
+    create(&mut kafka, "t", &[("min.insync.replicas", "2")]).await;
+    let sent = [batch(&["tea"]).bytes().clone()];
+    assert_eq!(produce(&mut kafka, "t", &sent).await, [(0, 0)]);
+}
+
+fn stamped(timestamps: &[i64]) -> Bytes {
+    let mut builder = BatchBuilder::new(Compression::Gzip);
+    for &timestamp_ms in timestamps {
+        builder
+            .push(&Record {
+                timestamp_ms,
+                ..Record::default()
+            })
+            .unwrap();
+    }
+    builder.build().unwrap().bytes().clone()
+}
+
+#[tokio::test]
+async fn both_timestamp_limits_are_enforced_as_given() {
+    const INVALID_TIMESTAMP: i16 = 32;
+    let (mut harness, mut kafka) = start(&[]).await;
+    let configs = [
+        ("message.timestamp.before.max.ms", "3600000"),
+        ("message.timestamp.after.max.ms", NO_LIMIT),
+    ];
+    create(&mut kafka, "t", &configs).await;
+    let now = get(&mut harness, "t").await.create_time_ms;
+    let sent = [&[now, 5, now][..], &[now], &[-1], &[i64::MAX]].map(stamped);
+    let expected = [(INVALID_TIMESTAMP, -1), (0, 0), (0, 1), (0, 2)];
+    assert_eq!(produce(&mut kafka, "t", &sent).await, expected);
+}
+
+#[tokio::test]
+async fn an_old_cluster_raises_its_feature_level_for_the_first_value_that_needs_it() {
+    let settings = [LISTEN, ("form", "false")];
+    let harness = Harness::start_on(fixture("data-0.1-level-3"), &settings).await;
+    let mut kafka = Client::connect(&harness).await;
+    assert_eq!(own(&mut kafka, "kept").await, ["cleanup.policy=compact"]);
+    for (value, level) in [("5", 3), (NO_LIMIT, KAFKA_LEVEL)] {
+        let changes = [("retention.ms", SET, Some(value))];
+        assert_eq!(alter(&mut kafka, TOPIC, "kept", &changes).await, 0);
+        assert_eq!(harness.broker.image().feature_level(), level);
+    }
+}
