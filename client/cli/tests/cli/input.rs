@@ -113,6 +113,70 @@ fn with_file(command: &[&str], content: &[u8]) -> Run {
     finish(program().args(command).arg(file.path()))
 }
 
+/// The same text as editors, terminals and web pages save it.
+fn saved_variants(text: &str) -> [String; 7] {
+    [
+        text.to_owned(),
+        text.trim_end().to_owned(),
+        text.replace('\n', "\r\n"),
+        format!("\u{feff}{}", text.replace('\n', "\r\n")),
+        text.replace('\n', " \t\n"),
+        format!("\n{}", text.replace('\n', "\n\n")),
+        text.lines().map(|line| format!("    {line}\n")).collect(),
+    ]
+}
+
+#[test]
+fn a_file_of_records_is_read_however_it_was_saved_or_rejected_with_its_line() {
+    let broker = Broker::start();
+    broker.run(&["topic", "create", "t"]).exits(0);
+    let produce = |content: &[u8]| {
+        let file = tempfile::Builder::new()
+            .suffix(".ndjson")
+            .tempfile()
+            .unwrap();
+        fs::write(&file, content).unwrap();
+        broker.run(&["produce", "t", "--file", file.path().to_str().unwrap()])
+    };
+    let text = "{\"key\":\"k\",\"value\":\"Zürich\"}\n{\"key\":\"k\",\"value\":\"“a\u{a0}b”\"}\n";
+    let mut files = Vec::from(saved_variants(text).map(String::into_bytes));
+    for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+        let marked = format!("\u{feff}{text}");
+        files.push(marked.encode_utf16().flat_map(to_bytes).collect());
+    }
+    for file in &files {
+        produce(file).exits(0);
+    }
+    produce(b"").exits(0);
+    for rejected in [
+        "```json",
+        "// a comment",
+        r#"{"value":NaN}"#,
+        r#"{"value":Infinity}"#,
+        r#"{"value":1,}"#,
+    ] {
+        let content = format!("\n{rejected}\n{text}");
+        produce(content.as_bytes())
+            .exits(1)
+            .says("line 2")
+            .says("column");
+    }
+    let stored = broker.run(&["consume", "t", "-o", "template={value}"]);
+    let expected = "Zürich\n“a\u{a0}b”\n".repeat(files.len());
+    assert_eq!(stored.exits(0).stdout, expected);
+}
+
+#[test]
+fn a_broker_configuration_is_read_however_it_was_saved() {
+    for text in saved_variants("rack: zone-1 # Zürich\ntopics:\n  partitions: 17\n") {
+        let print = ["cluster", "run-broker", "--print-config", "--config"];
+        let printed = with_file(&print, text.as_bytes()).exits(0).stdout;
+        for setting in ["rack: zone-1", "partitions: 17"] {
+            assert!(printed.contains(setting), "{text:?}: {printed}");
+        }
+    }
+}
+
 #[test]
 fn an_error_in_a_broker_configuration_names_the_pasted_character() {
     let rejected = |content: &[u8], reason: &str| {

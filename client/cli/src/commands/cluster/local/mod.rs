@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use headwater_broker::config::{ConfigError, Machine};
-use headwater_broker::config::{RawConfig, Settings};
+use headwater_broker::config::{RawConfig, Settings, print};
 use headwater_client::types::{Broker, BrokerState};
 use headwater_client::{Client, ENDPOINT_ENV};
 
@@ -154,12 +154,15 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
 
 /// Runs one broker until standard input ends, as it does with the process that has started it.
 pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
-    let settings = settings(&args.broker).map_err(|error| {
+    let (raw, settings) = settings(&args.broker).map_err(|error| {
         // One line, which `cluster start` repeats from the log.
         Failure::usage(format!(
             "the broker cannot run with these settings: {error}"
         ))
     })?;
+    if args.broker.print_config {
+        return line(print(&raw, &settings).trim_end());
+    }
     let stop = async {
         let orphaned = tokio::task::spawn_blocking(|| {
             drop(std::io::copy(&mut std::io::stdin(), &mut std::io::sink()));
@@ -174,9 +177,11 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
 }
 
 /// The file and the flags count; variables are the same for all brokers, and meant for none.
-fn settings(args: &headwater_broker::args::Args) -> Result<Settings, ConfigError> {
+fn settings(args: &headwater_broker::args::Args) -> Result<(RawConfig, Settings), ConfigError> {
     let layers = args.layers(std::iter::empty())?;
-    Settings::parse(&RawConfig::read(&layers)?, &Machine::this()?)
+    let raw = RawConfig::read(&layers)?;
+    let settings = Settings::parse(&raw, &Machine::this()?)?;
+    Ok((raw, settings))
 }
 
 /// The id of a broker that is live.
