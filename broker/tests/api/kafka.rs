@@ -7,6 +7,7 @@ mod epochs;
 mod frames;
 mod limits;
 mod pipelined;
+mod reported;
 mod topic_settings;
 
 use bytes::Bytes;
