@@ -30,8 +30,11 @@ const CODECS = {
   zstd: CompressionTypes.ZSTD,
 }
 
+// The pause between automatic commits.
+const COMMIT_INTERVAL_MS = 200
+
 const [bootstrap, step, topic, ...more] = process.argv.slice(2)
-const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.ERROR, logCreator: () => toStandardError })
+const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.ERROR, logCreator: () => toStandardError })
 
 /** @param {kafkajs.LogEntry} entry */
 function toStandardError(entry) {
@@ -129,6 +132,36 @@ async function readInGroup(count, groupId) {
 }
 
 /**
+ * Reads with automatic commits. The promise never resolves.
+ *
+ * @param {string} groupId
+ * @param {string | undefined} offset where to seek in partition 0
+ */
+async function follow(groupId, offset) {
+  const consumer = kafka.consumer({ groupId })
+  await consumer.connect()
+  await consumer.subscribe({ topic, fromBeginning: true })
+  await consumer.run({
+    autoCommitInterval: COMMIT_INTERVAL_MS,
+    eachMessage: async ({ partition, message }) => showMessage(partition, message),
+  })
+  if (offset) {
+    consumer.seek({ topic, partition: 0, offset })
+  }
+  await new Promise(() => {})
+}
+
+/** @param {string} groupId */
+async function reset(groupId) {
+  const admin = kafka.admin()
+  await admin.connect()
+  await admin.resetOffsets({ groupId, topic, earliest: true })
+  const [{ partitions }] = await admin.fetchOffsets({ groupId, topics: [topic] })
+  show({ offsets: partitions.map(({ offset }) => Number(offset)) })
+  await admin.disconnect()
+}
+
+/**
  * @param {number} partition
  * @param {kafkajs.KafkaMessage} message
  */
@@ -194,6 +227,12 @@ switch (step) {
     break
   case 'group':
     await readInGroup(Number(more[0]), more[1])
+    break
+  case 'follow':
+    await follow(more[0], more[1])
+    break
+  case 'reset':
+    await reset(more[0])
     break
   case 'admin':
     await administer()

@@ -7,6 +7,8 @@ from typing import Any, NamedTuple
 
 # Leaves room for a record of 1 MiB.
 REQUEST_BYTES_MAX = 2 << 20
+# The pause between automatic commits.
+COMMIT_INTERVAL_MS = 200
 
 
 class Given(NamedTuple):
@@ -51,8 +53,9 @@ def run(
     produce: Callable[[str, str, str], None],
     read: Callable[[str, str, int, int], None],
     group: Callable[[str, str, int, str], None],
-    admin: Callable[[str, str], None],
-    transact: Callable[[str, str], None],
+    follow: Callable[[str, str, str], None],
+    admin: Callable[[str, str], None] | None = None,
+    transact: Callable[[str, str], None] | None = None,
 ) -> None:
     """Does the step that the program was started for: BOOTSTRAP STEP TOPIC ..."""
     bootstrap, step, topic, *more = sys.argv[1:]
@@ -63,9 +66,11 @@ def run(
             read(bootstrap, topic, int(count), int(since))
         case "group", [count, name]:
             group(bootstrap, topic, int(count), name)
-        case "admin", []:
+        case "follow", [name]:
+            follow(bootstrap, topic, name)
+        case "admin", [] if admin:
             admin(bootstrap, topic)
-        case "transact", []:
+        case "transact", [] if transact:
             try:
                 transact(bootstrap, topic)
             except Exception as error:

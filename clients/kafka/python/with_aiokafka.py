@@ -1,6 +1,7 @@
 """The steps of ../README.md by aiokafka."""
 
 import asyncio
+import sys
 from asyncio import Future
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
@@ -8,7 +9,7 @@ from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
 from aiokafka.structs import RecordMetadata
 
-from steps import REQUEST_BYTES_MAX, given, run, show, text
+from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, given, run, show, text
 
 
 async def produce(bootstrap: str, topic: str, codec: str) -> None:
@@ -38,13 +39,16 @@ async def produce(bootstrap: str, topic: str, codec: str) -> None:
             sent.add_done_callback(lambda sent, key=key: answered(key, sent))
 
 
-def consumer(bootstrap: str, topic: str, group: str | None) -> AIOKafkaConsumer:
+def consumer(
+    bootstrap: str, topic: str, group: str | None, auto_commit: bool = False
+) -> AIOKafkaConsumer:
     return AIOKafkaConsumer(
         topic,
         bootstrap_servers=bootstrap,
         group_id=group,
         auto_offset_reset="earliest",
-        enable_auto_commit=False,
+        enable_auto_commit=auto_commit,
+        auto_commit_interval_ms=COMMIT_INTERVAL_MS,
     )
 
 
@@ -64,6 +68,11 @@ async def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> N
     async with consumer(bootstrap, topic, group) as reader:
         await show_records(reader, count)
         await reader.commit()
+
+
+async def follow(bootstrap: str, topic: str, group: str) -> None:
+    async with consumer(bootstrap, topic, group, auto_commit=True) as reader:
+        await show_records(reader, sys.maxsize)
 
 
 async def show_records(reader: AIOKafkaConsumer, count: int) -> None:
@@ -120,6 +129,7 @@ run(
     produce=lambda *words: asyncio.run(produce(*words)),
     read=lambda *words: asyncio.run(read(*words)),
     group=lambda *words: asyncio.run(read_in_group(*words)),
+    follow=lambda *words: asyncio.run(follow(*words)),
     admin=lambda *words: asyncio.run(administer(*words)),
     transact=lambda *words: asyncio.run(transact(*words)),
 )

@@ -1,19 +1,21 @@
 """The steps of ../README.md by kafka-python."""
 
+import sys
 from functools import partial
 
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType
 from kafka.producer.future import RecordMetadata
 
-from steps import REQUEST_BYTES_MAX, given, run, show, text
+from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, given, run, show, text
 
 
-def produce(bootstrap: str, topic: str, codec: str) -> None:
+def produce(bootstrap: str, topic: str, codec: str, **settings: int | str) -> None:
     producer = KafkaProducer(
         bootstrap_servers=bootstrap,
         compression_type=None if codec == "none" else codec,
         max_request_size=REQUEST_BYTES_MAX,
+        **settings,
     )
 
     def stored(key: str, metadata: RecordMetadata) -> None:
@@ -37,12 +39,13 @@ def produce(bootstrap: str, topic: str, codec: str) -> None:
     producer.close()
 
 
-def consumer(bootstrap: str, group: str | None) -> KafkaConsumer:
+def consumer(bootstrap: str, group: str | None, auto_commit: bool = False) -> KafkaConsumer:
     return KafkaConsumer(
         bootstrap_servers=bootstrap,
         group_id=group,
         auto_offset_reset="earliest",
-        enable_auto_commit=False,
+        enable_auto_commit=auto_commit,
+        auto_commit_interval_ms=COMMIT_INTERVAL_MS,
     )
 
 
@@ -65,6 +68,12 @@ def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> None:
     show_records(reader, count)
     reader.commit()
     reader.close()
+
+
+def follow(bootstrap: str, topic: str, group: str) -> None:
+    reader = consumer(bootstrap, group, auto_commit=True)
+    reader.subscribe([topic])
+    show_records(reader, sys.maxsize)
 
 
 def show_records(reader: KafkaConsumer, count: int) -> None:
@@ -113,4 +122,12 @@ def transact(bootstrap: str, topic: str) -> None:
     producer.close()
 
 
-run(produce=produce, read=read, group=read_in_group, admin=administer, transact=transact)
+if __name__ == "__main__":
+    run(
+        produce=produce,
+        read=read,
+        group=read_in_group,
+        follow=follow,
+        admin=administer,
+        transact=transact,
+    )

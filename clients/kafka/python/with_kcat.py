@@ -8,7 +8,7 @@ from collections import deque
 from threading import Thread
 from typing import NamedTuple
 
-from steps import REQUEST_BYTES_MAX, Given, given, run, show
+from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, Given, given, run, show
 
 DELIVERED = re.compile(r"% Message delivered to partition (\d+) \(offset (\d+)\)")
 
@@ -84,8 +84,15 @@ def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> None:
     show_records(["-b", bootstrap, *start, "-G", group, topic])
 
 
+def follow(bootstrap: str, topic: str, group: str) -> None:
+    settings = ["-X", "auto.offset.reset=earliest"]
+    settings += ["-X", f"auto.commit.interval.ms={COMMIT_INTERVAL_MS}"]
+    show_records(["-b", bootstrap, *settings, "-G", group, topic])
+
+
 def show_records(arguments: list[str]) -> None:
-    command = ["kcat", "-E", "-J", "-u", "-q", *arguments]
+    # Without setpriv, kcat would keep running when this process is killed.
+    command = ["setpriv", "--pdeathsig", "KILL", "kcat", "-E", "-J", "-u", "-q", *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, encoding="utf-8") as kcat:
         assert kcat.stdout
         for line in kcat.stdout:
@@ -103,10 +110,6 @@ def show_records(arguments: list[str]) -> None:
         sys.exit(f"kcat has ended with {kcat.returncode}")
 
 
-def administer(bootstrap: str, topic: str) -> None:
-    sys.exit(f"kcat cannot look after {topic} at {bootstrap}")
-
-
 def transact(bootstrap: str, topic: str) -> None:
     command = ["kcat", "-P", "-b", bootstrap, "-t", topic, "-X", f"transactional.id={topic}"]
     kcat = subprocess.run(command, input="x\n", capture_output=True, encoding="utf-8")
@@ -114,4 +117,4 @@ def transact(bootstrap: str, topic: str) -> None:
         raise RuntimeError(kcat.stderr)
 
 
-run(produce=produce, read=read, group=read_in_group, admin=administer, transact=transact)
+run(produce=produce, read=read, group=read_in_group, follow=follow, transact=transact)

@@ -1,5 +1,6 @@
 """The steps of ../README.md by librdkafka, through confluent-kafka."""
 
+import sys
 from threading import Event, Thread
 from typing import cast
 
@@ -20,7 +21,7 @@ from confluent_kafka.admin import (
     NewTopic,
 )
 
-from steps import REQUEST_BYTES_MAX, given, run, show, text
+from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, given, run, show, text
 
 
 def produce(bootstrap: str, topic: str, codec: str) -> None:
@@ -64,13 +65,14 @@ def produce(bootstrap: str, topic: str, codec: str) -> None:
     polling.join()
 
 
-def consumer(bootstrap: str, group: str) -> Consumer:
+def consumer(bootstrap: str, group: str, auto_commit: bool = False) -> Consumer:
     return Consumer(
         {
             "bootstrap.servers": bootstrap,
             "group.id": group,
             "auto.offset.reset": "earliest",
-            "enable.auto.commit": False,
+            "enable.auto.commit": auto_commit,
+            "auto.commit.interval.ms": COMMIT_INTERVAL_MS,
         }
     )
 
@@ -90,6 +92,16 @@ def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> None:
     show_records(reader, count)
     reader.commit(asynchronous=False)
     reader.close()
+
+
+def follow(bootstrap: str, topic: str, group: str) -> None:
+    reader = consumer(bootstrap, group, auto_commit=True)
+    reader.subscribe([topic])
+    while True:
+        try:
+            show_records(reader, sys.maxsize)
+        except KafkaException as error:
+            print(error, file=sys.stderr)
 
 
 def headers(message: Message) -> list[tuple[str, bytes]]:
@@ -148,4 +160,11 @@ def transact(bootstrap: str, topic: str) -> None:
     producer.commit_transaction()
 
 
-run(produce=produce, read=read, group=read_in_group, admin=administer, transact=transact)
+run(
+    produce=produce,
+    read=read,
+    group=read_in_group,
+    follow=follow,
+    admin=administer,
+    transact=transact,
+)

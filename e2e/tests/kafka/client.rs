@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::process::{ChildStdin, Command, Stdio};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use headwater_e2e::{Process, repository};
+use headwater_e2e::{Process, kafka_clients, repository};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
@@ -22,6 +22,8 @@ pub(crate) struct KafkaClient {
     pub(crate) name: &'static str,
     /// Whether records may be given a time.
     pub(crate) stamps: bool,
+    /// Without idempotence, a retry may store a record twice.
+    pub(crate) is_idempotent: bool,
 }
 
 /// A record as a client is given it.
@@ -62,6 +64,15 @@ pub(crate) struct Read {
 }
 
 impl KafkaClient {
+    /// A client with all features.
+    pub(crate) const fn named(name: &'static str) -> KafkaClient {
+        KafkaClient {
+            name,
+            stamps: true,
+            is_idempotent: true,
+        }
+    }
+
     /// Small records over all partitions in turn, each a millisecond after the one before it if the client can do that.
     pub(crate) fn records(&self, numbers: Range<u32>) -> Vec<Given> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
@@ -82,6 +93,7 @@ impl KafkaClient {
         let said = File::create(scratch.path().join(SAID)).unwrap();
         let mut command = Command::new(repository().join("clients/kafka/run"));
         command
+            .env("HEADWATER_KAFKA_CLIENTS", kafka_clients())
             .args([self.name, bootstrap])
             .args(words)
             .stdin(Stdio::piped())
@@ -146,13 +158,34 @@ impl Step {
         Some(read.unwrap_or_else(|error| self.fail(&format!("shows {line}: {error}"))))
     }
 
-    /// Says that there are no more records, and returns what it shows up to its good end.
-    pub(crate) async fn finish<T: DeserializeOwned>(mut self) -> Vec<T> {
-        self.input = None;
+    /// The next `count` lines.
+    pub(crate) async fn take<T: DeserializeOwned>(&mut self, count: usize) -> Vec<T> {
+        let mut shown = Vec::new();
+        while shown.len() < count {
+            let line = self.next().await;
+            shown.push(line.unwrap_or_else(|| self.fail("has ended too early")));
+        }
+        shown
+    }
+
+    /// Kills it and returns its remaining lines.
+    pub(crate) async fn kill<T: DeserializeOwned>(mut self) -> Vec<T> {
+        self.process.kill();
+        self.remaining().await
+    }
+
+    async fn remaining<T: DeserializeOwned>(&mut self) -> Vec<T> {
         let mut shown = Vec::new();
         while let Some(line) = self.next().await {
             shown.push(line);
         }
+        shown
+    }
+
+    /// Says that there are no more records, and returns what it shows up to its good end.
+    pub(crate) async fn finish<T: DeserializeOwned>(mut self) -> Vec<T> {
+        self.input = None;
+        let shown = self.remaining().await;
         match self.process.wait(PATIENCE) {
             Some(status) if status.success() => shown,
             Some(status) => self.fail(&format!("has ended with {status}")),
@@ -161,7 +194,16 @@ impl Step {
     }
 
     fn fail(&self, why: &str) -> ! {
-        let said = std::fs::read(self.scratch.path().join(SAID)).unwrap();
-        panic!("{} {why}\n{}", self.name, String::from_utf8_lossy(&said));
+        panic!("{} {why}", self.name);
+    }
+}
+
+impl Drop for Step {
+    #[expect(clippy::print_stderr, reason = "a failed test shows the client's log")]
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            let log = std::fs::read(self.scratch.path().join(SAID)).unwrap_or_default();
+            eprintln!("log of {}:\n{}", self.name, String::from_utf8_lossy(&log));
+        }
     }
 }

@@ -1,56 +1,97 @@
-//! Unmodified clients of Kafka against a real broker: each client of `clients/kafka` goes through each of `scenarios`.
+//! Unmodified clients of Kafka against real brokers: each client of `clients/kafka` runs each scenario that it has the features for.
 
 mod client;
-mod cut;
+mod cluster;
+mod failover;
+mod kafkajs_offsets;
+mod long;
+mod proxy;
 mod scenarios;
 mod stage;
 mod tour;
 
 use client::KafkaClient;
 
-/// One module a client, with a test for each scenario: those that all go through, and those that are named.
+/// One module per client, with a test for each common scenario and for each that is named.
 macro_rules! matrix {
-    ($($module:ident: $client:expr, [$($more:ident)*];)*) => {$(
+    ($($module:ident: $client:expr, [$($more:ident)*], [$($failover:ident)*];)*) => {$(
         mod $module {
             use super::*;
 
             const CLIENT: KafkaClient = $client;
 
-            matrix!(@tests
+            matrix!(@tests scenarios:
                 records_come_back_as_they_were_sent
                 a_record_of_a_mebibyte_goes_through
                 a_record_over_the_limit_is_refused
                 a_group_goes_on_where_it_has_committed
                 a_member_that_leaves_is_stood_in_for
                 a_killed_broker_loses_nothing
-                a_lost_answer_makes_no_second_copy
-                a_transaction_is_refused
                 $($more)*
             );
+
+            mod failover {
+                use super::CLIENT;
+
+                matrix!(@tests failover:
+                    a_member_survives_a_restart_of_each_broker
+                    $($failover)*
+                );
+            }
         }
     )*};
-    (@tests $($scenario:ident)*) => {$(
+    (@tests $source:ident: $($scenario:ident)*) => {$(
         #[tokio::test(flavor = "multi_thread")]
         #[ignore = "needs the clients that clients/kafka/install installs"]
         async fn $scenario() {
-            headwater_e2e::kafka_clients();
-            scenarios::$scenario(&CLIENT).await;
+            crate::$source::$scenario(&CLIENT).await;
         }
     )*};
 }
 
-const fn named(name: &'static str) -> KafkaClient {
-    KafkaClient { name, stamps: true }
-}
-
+// aiokafka, kcat and librdkafka do not retry an `OffsetFetch` after `NOT_COORDINATOR`, on Kafka either.
 matrix! {
-    aiokafka: named("aiokafka"), [topics_are_looked_after];
-    franz_go: named("franz-go"), [topics_are_looked_after];
-    java: named("java"), [topics_are_looked_after];
-    kafka_python: named("kafka-python"), [topics_are_looked_after];
-    kafkajs: named("kafkajs"), [topics_are_looked_after];
-    // It has no calls for topics, and gives records the time of now.
-    kcat: KafkaClient { name: "kcat", stamps: false }, [];
-    librdkafka: named("librdkafka"), [topics_are_looked_after];
-    sarama: named("sarama"), [topics_are_looked_after];
+    aiokafka: KafkaClient::named("aiokafka"), [
+        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        a_transaction_is_refused a_producer_survives_a_recreated_topic
+    ], [];
+    // Its producer fails for a recreated topic on Kafka too, because it keeps the old topic id.
+    franz_go: KafkaClient::named("franz-go"), [
+        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        a_transaction_is_refused
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    java: KafkaClient::named("java"), [
+        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        a_transaction_is_refused a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    kafka_go: KafkaClient { is_idempotent: false, ..KafkaClient::named("kafka-go") }, [
+        topics_are_looked_after a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    kafka_python: KafkaClient::named("kafka-python"), [
+        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        a_transaction_is_refused a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    kafka_python_2_0: KafkaClient { is_idempotent: false, ..KafkaClient::named("kafka-python-2.0") }, [
+        topics_are_looked_after a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    kafkajs: KafkaClient::named("kafkajs"), [
+        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        a_transaction_is_refused a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    // It reports deliveries only when its input ends or its buffer is full.
+    kcat: KafkaClient { stamps: false, ..KafkaClient::named("kcat") }, [
+        a_lost_answer_makes_no_second_copy a_transaction_is_refused
+    ], [];
+    librdkafka: KafkaClient::named("librdkafka"), [
+        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        a_transaction_is_refused a_producer_survives_a_recreated_topic
+    ], [];
+    sarama: KafkaClient::named("sarama"), [
+        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        a_transaction_is_refused a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    sarama_1_38: KafkaClient { is_idempotent: false, ..KafkaClient::named("sarama-1.38") }, [
+        topics_are_looked_after a_transaction_is_refused
+        a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
 }

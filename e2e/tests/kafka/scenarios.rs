@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
 use crate::client::{Answer, KafkaClient, PATIENCE, Read};
-use crate::cut::Cut;
+use crate::proxy::{Fault, Proxy};
 use crate::stage::{self, PARTITIONS, Stage, TOPIC, sorted};
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
@@ -178,7 +178,9 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
 
     sent.extend(stage.stored(&records, step.finish().await).await);
     let stored = stage.read_all().await;
-    assert_eq!(stored.len(), sent.len(), "one copy of each");
+    if client.is_idempotent {
+        assert_eq!(stored.len(), sent.len(), "one copy of each");
+    }
     for partition in 0..PARTITIONS {
         let records = sent.iter().filter(|record| record.partition == partition);
         assert!(
@@ -187,7 +189,31 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
         );
     }
     read.extend(reader.finish().await);
-    assert_eq!(sorted(read), sorted(sent));
+    assert_eq!(read.len(), sent.len());
+    for partition in 0..PARTITIONS {
+        let [read, stored] = [&read, &stored].map(|records| {
+            let records = records.iter().filter(|it| it.partition == partition);
+            records.collect::<Vec<_>>()
+        });
+        assert!(stored.starts_with(&read), "{partition} is read differently");
+    }
+}
+
+/// The producer continues its sequence in a partition that has never seen it.
+pub(crate) async fn a_producer_survives_a_recreated_topic(client: &KafkaClient) {
+    let stage = Stage::new().await;
+    let mut step = client.start(&stage.bootstrap, &["produce", TOPIC, "none"]);
+    let (before, after) = (client.records(0..4), client.records(4..10));
+    step.give(&before);
+    stage.stored(&before, step.take(before.len()).await).await;
+
+    let admin = stage.client.admin();
+    admin.delete_topic(TOPIC, None).await.unwrap();
+    let created = admin.create_topic(TOPIC, PARTITIONS, TopicConfig::default(), false);
+    created.await.unwrap();
+    step.give(&after);
+    let sent = stage.stored(&after, step.finish().await).await;
+    assert_eq!(sorted(stage.read_all().await), sorted(sent));
 }
 
 pub(crate) async fn a_lost_answer_makes_no_second_copy(client: &KafkaClient) {
@@ -197,14 +223,14 @@ pub(crate) async fn a_lost_answer_makes_no_second_copy(client: &KafkaClient) {
         format!("listen.kafka_advertised=127.0.0.1:{port}"),
     ];
     let stage = Stage::alone(port, settings).await;
-    let cut = Cut::start(port, broker_port).await;
+    let proxy = Proxy::start(port, broker_port, Fault::DropProduceResponse).await;
     let mut records = client.records(0..10);
     // Who makes up the time does so again when it sends again.
     records
         .iter_mut()
         .for_each(|record| record.timestamp = None);
     let sent = stage.produce(client, "none", &records).await;
-    assert!(cut.is_done());
+    assert!(proxy.is_triggered());
     assert_eq!(stage.read_all().await.len(), sent.len());
 }
 

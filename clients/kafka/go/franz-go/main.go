@@ -4,6 +4,7 @@ package main
 import (
 	"context"
 	"iter"
+	"log"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -20,14 +21,14 @@ var codecs = map[string]kgo.CompressionCodec{
 	"zstd":   kgo.ZstdCompression(),
 }
 
-type client struct{ bootstrap string }
+type client struct{ bootstrap []string }
 
 func main() {
-	steps.Run(func(bootstrap string) steps.Client { return client{bootstrap} })
+	steps.Run(func(bootstrap []string) steps.Client { return client{bootstrap} })
 }
 
 func (c client) connect(options ...kgo.Opt) *kgo.Client {
-	return steps.Must(kgo.NewClient(append(options, kgo.SeedBrokers(c.bootstrap))...))
+	return steps.Must(kgo.NewClient(append(options, kgo.SeedBrokers(c.bootstrap...))...))
 }
 
 func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
@@ -91,28 +92,41 @@ func (c client) Group(topic string, count int, group string) {
 	steps.Check(kafka.CommitRecords(context.Background(), read...))
 }
 
+func (c client) Follow(topic, group string) {
+	kafka := c.connect(kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.AutoCommitInterval(steps.CommitInterval))
+	for {
+		fetches := kafka.PollFetches(context.Background())
+		if err := fetches.Err(); err != nil {
+			log.Print(err)
+		}
+		fetches.EachRecord(show)
+	}
+}
+
 func printRecords(kafka *kgo.Client, count int) []*kgo.Record {
 	var read []*kgo.Record
 	for len(read) < count {
 		fetches := kafka.PollRecords(context.Background(), count-len(read))
 		steps.Check(fetches.Err())
-		for _, record := range fetches.Records() {
-			shown := steps.Record{
-				Partition: record.Partition,
-				Offset:    record.Offset,
-				Timestamp: record.Timestamp.UnixMilli(),
-				Key:       string(record.Key),
-				Value:     steps.Text(record.Value),
-				Headers:   map[string]string{},
-			}
-			for _, header := range record.Headers {
-				shown.Headers[header.Key] = string(header.Value)
-			}
-			steps.Print(shown)
-			read = append(read, record)
-		}
+		fetches.EachRecord(show)
+		read = append(read, fetches.Records()...)
 	}
 	return read
+}
+
+func show(record *kgo.Record) {
+	shown := steps.Record{
+		Partition: record.Partition,
+		Offset:    record.Offset,
+		Timestamp: record.Timestamp.UnixMilli(),
+		Key:       string(record.Key),
+		Value:     steps.Text(record.Value),
+		Headers:   map[string]string{},
+	}
+	for _, header := range record.Headers {
+		shown.Headers[header.Key] = string(header.Value)
+	}
+	steps.Print(shown)
 }
 
 func (c client) Admin(topic string) {

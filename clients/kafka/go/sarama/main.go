@@ -1,9 +1,10 @@
-// Command sarama does the steps of clients/kafka/README.md with IBM/sarama.
+// Command sarama does the steps of clients/kafka/README.md with IBM/sarama. It must also build with sarama 1.38.
 package main
 
 import (
 	"context"
 	"iter"
+	"log"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,12 +20,14 @@ type client struct {
 }
 
 func main() {
-	steps.Run(func(bootstrap string) steps.Client {
+	steps.Run(func(bootstrap []string) steps.Client {
 		config := sarama.NewConfig()
 		config.Version = sarama.MaxVersion
 		config.Consumer.Offsets.Initial = sarama.OffsetOldest
 		config.Consumer.Offsets.AutoCommit.Enable = false
-		return client{[]string{bootstrap}, config}
+		// Without a retention, sarama 1.38 sends OffsetCommit v1, which Kafka 4 has removed.
+		config.Consumer.Offsets.Retention = 7 * 24 * time.Hour
+		return client{bootstrap, config}
 	})
 }
 
@@ -34,7 +37,8 @@ func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 	config.Producer.MaxMessageBytes = steps.RequestBytesMax
 	config.Producer.Partitioner = sarama.NewManualPartitioner
 	config.Producer.Return.Successes = true
-	config.Producer.Idempotent = true
+	// sarama 1.38 regroups records when it retries, so that Kafka too rejects their sequence numbers.
+	config.Producer.Idempotent = sarama.MaxVersion != sarama.V3_3_1_0
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Net.MaxOpenRequests = 1
 	// By default it gives up after less than a second.
@@ -132,6 +136,31 @@ func (c client) Group(topic string, count int, group string) {
 	steps.Check(consumer.Close())
 }
 
+func (c client) Follow(topic, group string) {
+	c.config.Consumer.Offsets.AutoCommit.Enable = true
+	c.config.Consumer.Offsets.AutoCommit.Interval = steps.CommitInterval
+	consumer := steps.Must(sarama.NewConsumerGroup(c.bootstrap, group, c.config))
+	for {
+		if err := consumer.Consume(context.Background(), []string{topic}, follower{}); err != nil {
+			log.Print(err)
+		}
+	}
+}
+
+// follower marks each record for the next automatic commit.
+type follower struct{}
+
+func (follower) Setup(sarama.ConsumerGroupSession) error   { return nil }
+func (follower) Cleanup(sarama.ConsumerGroupSession) error { return nil }
+
+func (follower) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
+	for message := range claim.Messages() {
+		show(message)
+		session.MarkMessage(message, "")
+	}
+	return nil
+}
+
 // member leaves a group once it has read as many records as were left.
 type member struct {
 	left  atomic.Int64
@@ -195,10 +224,10 @@ func (c client) Admin(topic string) {
 
 func printTopic(admin sarama.ClusterAdmin, topic string) {
 	topics := steps.Must(admin.DescribeTopics([]string{topic}))
-	resources := []*sarama.ConfigResource{{Type: sarama.TopicResource, Name: topic}}
-	described := steps.Must(admin.DescribeConfigs(resources, sarama.DescribeConfigsOptions{}))
+	//lint:ignore SA1019 sarama 1.38 lacks its successor.
+	configs := steps.Must(admin.DescribeConfig(sarama.ConfigResource{Type: sarama.TopicResource, Name: topic}))
 	values := map[string]string{}
-	for _, config := range described[0].Configs {
+	for _, config := range configs {
 		values[config.Name] = config.Value
 	}
 	steps.Print(steps.Topic{

@@ -1,4 +1,4 @@
-// Package steps holds what both Go clients share: the words they are started with, and the lines they read and print.
+// Package steps holds what the Go clients share: the words they are started with, and the lines they read and print.
 package steps
 
 import (
@@ -9,12 +9,16 @@ import (
 	"log"
 	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
 
 // RequestBytesMax leaves room for a record of 1 MiB.
 const RequestBytesMax = 2 << 20
+
+// CommitInterval is the pause between automatic commits.
+const CommitInterval = 200 * time.Millisecond
 
 // Record is a record as it comes in, and as it is shown.
 type Record struct {
@@ -60,14 +64,19 @@ type Client interface {
 	Produce(topic, codec string, records iter.Seq[Record])
 	Read(topic string, count int, since time.Time)
 	Group(topic string, count int, group string)
+	Follow(topic, group string)
 	Admin(topic string)
+}
+
+// transactional is a Client that has a transactional producer.
+type transactional interface {
 	Transact(topic string) error
 }
 
 // Run does the step that the program was started for: BOOTSTRAP STEP TOPIC ...
-func Run(connect func(bootstrap string) Client) {
+func Run(connect func(bootstrap []string) Client) {
 	log.SetFlags(0)
-	client, step, topic, more := connect(os.Args[1]), os.Args[2], os.Args[3], os.Args[4:]
+	client, step, topic, more := connect(strings.Split(os.Args[1], ",")), os.Args[2], os.Args[3], os.Args[4:]
 	switch step {
 	case "produce":
 		client.Produce(topic, more[0], given)
@@ -76,10 +85,12 @@ func Run(connect func(bootstrap string) Client) {
 		client.Read(topic, Must(strconv.Atoi(more[0])), time.UnixMilli(since))
 	case "group":
 		client.Group(topic, Must(strconv.Atoi(more[0])), more[1])
+	case "follow":
+		client.Follow(topic, more[0])
 	case "admin":
 		client.Admin(topic)
 	case "transact":
-		if err := client.Transact(topic); err != nil {
+		if err := client.(transactional).Transact(topic); err != nil {
 			Print(map[string]string{"error": err.Error()})
 		}
 	default:

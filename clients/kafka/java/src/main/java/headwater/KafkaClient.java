@@ -38,6 +38,9 @@ public final class KafkaClient {
     /** Room for a record of 1 MiB. */
     private static final int REQUEST_BYTES_MAX = 2 << 20;
 
+    /** The pause between automatic commits. */
+    private static final int COMMIT_INTERVAL_MS = 200;
+
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final PrintStream OUT =
             new PrintStream(new FileOutputStream(FileDescriptor.out), true, UTF_8);
@@ -59,6 +62,7 @@ public final class KafkaClient {
             case "produce" -> client.produce(topic, arguments[3]);
             case "read" -> client.read(topic, Integer.parseInt(arguments[3]), Long.parseLong(arguments[4]));
             case "group" -> client.group(topic, Integer.parseInt(arguments[3]), arguments[4]);
+            case "follow" -> client.follow(topic, arguments[3]);
             case "admin" -> client.admin(topic);
             case "transact" -> client.transact(topic);
             default -> throw new IllegalArgumentException("no such step: " + arguments[1]);
@@ -136,6 +140,15 @@ public final class KafkaClient {
         try (var consumer = consumer(Map.of("group.id", group))) {
             consumer.subscribe(List.of(topic));
             consumer.commitSync(printRecords(consumer, count));
+        }
+    }
+
+    private void follow(String topic, String group) {
+        Map<String, Object> more =
+                Map.of("group.id", group, "enable.auto.commit", true, "auto.commit.interval.ms", COMMIT_INTERVAL_MS);
+        try (var consumer = consumer(more)) {
+            consumer.subscribe(List.of(topic));
+            printRecords(consumer, Integer.MAX_VALUE);
         }
     }
 

@@ -1,0 +1,174 @@
+// Command kafka-go does the steps of clients/kafka/README.md with segmentio/kafka-go.
+package main
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"log"
+	"slices"
+	"time"
+
+	"github.com/segmentio/kafka-go"
+
+	"headwater/clients/kafka/steps"
+)
+
+type client struct{ bootstrap []string }
+
+func main() {
+	steps.Run(func(bootstrap []string) steps.Client { return client{bootstrap} })
+}
+
+func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
+	writer := &kafka.Writer{
+		Addr:  kafka.TCP(c.bootstrap...),
+		Topic: topic,
+		Balancer: kafka.BalancerFunc(func(message kafka.Message, _ ...int) int {
+			return message.WriterData.(int)
+		}),
+		RequiredAcks: kafka.RequireAll,
+		BatchBytes:   steps.RequestBytesMax,
+		BatchTimeout: 10 * time.Millisecond,
+		// By default it gives up after about eight seconds.
+		MaxAttempts: 100,
+		Async:       true,
+		Completion:  printStored,
+	}
+	steps.Check(writer.Compression.UnmarshalText([]byte(codec)))
+	for given := range records {
+		message := kafka.Message{
+			Time:       given.Time(),
+			Key:        []byte(given.Key),
+			Value:      steps.Bytes(given.Value),
+			WriterData: int(given.Partition),
+		}
+		for name, value := range given.Headers {
+			message.Headers = append(message.Headers, kafka.Header{Key: name, Value: []byte(value)})
+		}
+		steps.Check(writer.WriteMessages(context.Background(), message))
+	}
+	steps.Check(writer.Close())
+}
+
+func printStored(messages []kafka.Message, err error) {
+	for _, message := range messages {
+		stored := steps.Stored{Key: string(message.Key), Partition: int32(message.Partition), Offset: message.Offset}
+		if err != nil {
+			stored.Error = err.Error()
+		}
+		steps.Print(stored)
+	}
+}
+
+func (c client) reader(topic string, config kafka.ReaderConfig) *kafka.Reader {
+	config.Brokers, config.Topic = c.bootstrap, topic
+	// Close waits for the pending fetch, by default for ten seconds.
+	config.MaxWait = time.Second
+	config.ErrorLogger = log.Default()
+	return kafka.NewReader(config)
+}
+
+func (c client) Read(topic string, count int, since time.Time) {
+	ctx, messages := context.Background(), make(chan kafka.Message)
+	for _, partition := range steps.Must(kafka.LookupPartitions(ctx, "tcp", c.bootstrap[0], topic)) {
+		reader := c.reader(topic, kafka.ReaderConfig{Partition: partition.ID})
+		steps.Check(reader.SetOffsetAt(ctx, since))
+		go func() {
+			for {
+				messages <- steps.Must(reader.FetchMessage(ctx))
+			}
+		}()
+	}
+	for range count {
+		show(<-messages)
+	}
+}
+
+func (c client) Group(topic string, count int, group string) {
+	ctx, reader := context.Background(), c.reader(topic, kafka.ReaderConfig{GroupID: group})
+	var read []kafka.Message
+	for range count {
+		message := steps.Must(reader.FetchMessage(ctx))
+		show(message)
+		read = append(read, message)
+	}
+	steps.Check(reader.CommitMessages(ctx, read...))
+	steps.Check(reader.Close())
+}
+
+func (c client) Follow(topic, group string) {
+	reader := c.reader(topic, kafka.ReaderConfig{GroupID: group, CommitInterval: steps.CommitInterval})
+	for {
+		if message, err := reader.ReadMessage(context.Background()); err != nil {
+			log.Print(err)
+		} else {
+			show(message)
+		}
+	}
+}
+
+func show(message kafka.Message) {
+	shown := steps.Record{
+		Partition: int32(message.Partition),
+		Offset:    message.Offset,
+		Timestamp: message.Time.UnixMilli(),
+		Key:       string(message.Key),
+		Value:     steps.Text(message.Value),
+		Headers:   map[string]string{},
+	}
+	for _, header := range message.Headers {
+		shown.Headers[header.Key] = string(header.Value)
+	}
+	steps.Print(shown)
+}
+
+// admin returns a client with an empty metadata cache.
+func (c client) admin() *kafka.Client {
+	return &kafka.Client{Addr: kafka.TCP(c.bootstrap...), Transport: &kafka.Transport{}, Timeout: time.Minute}
+}
+
+func (c client) Admin(topic string) {
+	admin, ctx := c.admin(), context.Background()
+	created := steps.Must(admin.CreateTopics(ctx, &kafka.CreateTopicsRequest{Topics: []kafka.TopicConfig{{
+		Topic:             topic,
+		NumPartitions:     2,
+		ReplicationFactor: 1,
+		ConfigEntries:     []kafka.ConfigEntry{{ConfigName: "max.message.bytes", ConfigValue: "2000000"}},
+	}}}))
+	steps.Check(created.Errors[topic])
+	c.printTopic(ctx, topic)
+	altered := steps.Must(admin.IncrementalAlterConfigs(ctx, &kafka.IncrementalAlterConfigsRequest{
+		Resources: []kafka.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kafka.ResourceTypeTopic,
+			ResourceName: topic,
+			Configs:      []kafka.IncrementalAlterConfigsRequestConfig{{Name: "retention.ms", Value: "3600000"}},
+		}},
+	}))
+	grown := steps.Must(admin.CreatePartitions(ctx, &kafka.CreatePartitionsRequest{
+		Topics: []kafka.TopicPartitionsConfig{{Name: topic, Count: 4}},
+	}))
+	steps.Check(errors.Join(altered.Resources[0].Error, grown.Errors[topic]))
+	c.printTopic(ctx, topic)
+	deleted := steps.Must(admin.DeleteTopics(ctx, &kafka.DeleteTopicsRequest{Topics: []string{topic}}))
+	steps.Check(deleted.Errors[topic])
+	topics := steps.Must(c.admin().Metadata(ctx, &kafka.MetadataRequest{})).Topics
+	steps.Print(steps.Exists{Exists: slices.ContainsFunc(topics, func(it kafka.Topic) bool { return it.Name == topic })})
+}
+
+func (c client) printTopic(ctx context.Context, topic string) {
+	admin := c.admin()
+	metadata := steps.Must(admin.Metadata(ctx, &kafka.MetadataRequest{Topics: []string{topic}}))
+	described := steps.Must(admin.DescribeConfigs(ctx, &kafka.DescribeConfigsRequest{
+		Resources: []kafka.DescribeConfigRequestResource{{ResourceType: kafka.ResourceTypeTopic, ResourceName: topic}},
+	}))
+	values := map[string]string{}
+	for _, config := range described.Resources[0].ConfigEntries {
+		values[config.ConfigName] = config.ConfigValue
+	}
+	steps.Print(steps.Topic{
+		Partitions:      len(metadata.Topics[0].Partitions),
+		MaxMessageBytes: values["max.message.bytes"],
+		RetentionMs:     values["retention.ms"],
+	})
+}

@@ -1,0 +1,121 @@
+//! Three brokers that all advertise themselves to Kafka clients, with a topic and a group.
+
+use headwater_client::types::{Group, GroupState, TopicConfig};
+use headwater_client::{Client, ClientConfig, ProducerConfig, ProducerRecord};
+use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
+use headwater_wait::{Wait, observe};
+use tempfile::TempDir;
+
+use crate::client::{KafkaClient, PATIENCE, Step};
+use crate::stage::{PARTITIONS, TOPIC};
+
+pub(crate) const GROUP: &str = "billing";
+pub(crate) const WAIT: Wait = Wait::up_to(PATIENCE);
+
+pub(crate) struct Cluster {
+    /// The broker at index 0 has id 1.
+    pub(crate) brokers: Vec<Broker>,
+    /// The advertised addresses of all brokers.
+    pub(crate) bootstrap: String,
+    pub(crate) client: Client,
+    _secret: TempDir,
+}
+
+impl Cluster {
+    pub(crate) async fn start() -> Cluster {
+        let ports = [(); 3].map(|()| free_port());
+        Cluster::start_on(ports, ports).await
+    }
+
+    pub(crate) async fn start_on(ports: [u16; 3], advertised: [u16; 3]) -> Cluster {
+        let advertised = advertised.map(|port| format!("127.0.0.1:{port}"));
+        let options = ports.iter().zip(&advertised);
+        let (brokers, secret) = start_cluster(options.map(|(port, advertised)| BrokerOptions {
+            settings: vec![
+                format!("listen.kafka=127.0.0.1:{port}"),
+                format!("listen.kafka_advertised={advertised}"),
+                "listen.kafka_brokers=all".to_owned(),
+                "groups.first_rebalance_delay=0s".to_owned(),
+            ],
+            ..Default::default()
+        }));
+        let endpoints: Vec<String> = brokers.iter().map(Broker::endpoint).collect();
+        let client = Client::connect(ClientConfig::new(endpoints.join(","))).await;
+        let cluster = Cluster {
+            brokers,
+            bootstrap: advertised.join(","),
+            client: client.unwrap(),
+            _secret: secret,
+        };
+        cluster.create_topic().await;
+        cluster
+    }
+
+    pub(crate) async fn create_topic(&self) {
+        let admin = self.client.admin();
+        let created = admin.create_topic(TOPIC, PARTITIONS, TopicConfig::default(), false);
+        created.await.unwrap();
+        self.wait_until_in_sync().await;
+    }
+
+    pub(crate) async fn wait_until_in_sync(&self) {
+        WAIT.until("all replicas are in sync", async || {
+            let partitions = self.client.admin().list_partitions(TOPIC).await;
+            observe(partitions.map_err(|error| error.to_string())?, |all| {
+                all.iter().all(|it| it.in_sync_replicas.len() == 3)
+            })
+        })
+        .await;
+    }
+
+    /// Restarts all brokers after a simultaneous `kill -9`.
+    pub(crate) async fn kill_and_restart_all(&mut self) {
+        for broker in &mut self.brokers {
+            broker.kill();
+        }
+        // A broker is ready only when a majority runs.
+        std::thread::scope(|scope| {
+            for broker in &mut self.brokers {
+                scope.spawn(|| broker.restart());
+            }
+        });
+        self.wait_until_in_sync().await;
+    }
+
+    /// Appends `count` records to each of the first `partitions` partitions.
+    pub(crate) async fn produce(&self, partitions: u32, count: u64) {
+        let producer = self.client.producer(ProducerConfig::new()).unwrap();
+        let mut deliveries = Vec::new();
+        for partition in (0..count).flat_map(|_| 0..partitions) {
+            let record = ProducerRecord::new(TOPIC, "x").key("x");
+            deliveries.push(producer.send(record.partition(partition)).await.unwrap());
+        }
+        for delivery in deliveries {
+            delivery.await.unwrap();
+        }
+    }
+
+    /// Starts a member of the group that commits automatically.
+    pub(crate) fn follow(&self, client: &KafkaClient) -> Step {
+        client.start(&self.bootstrap, &["follow", TOPIC, GROUP])
+    }
+
+    /// The group's committed offsets, as soon as a coordinator answers.
+    pub(crate) async fn committed(&self) -> Vec<u64> {
+        let offsets = WAIT.until("a coordinator answers", async || {
+            self.client.admin().group_offsets(GROUP).await
+        });
+        offsets.await.iter().map(|it| it.offset as u64).collect()
+    }
+
+    pub(crate) async fn wait_until_stable(&self, members: i32) -> Group {
+        WAIT.until(&format!("the group has {members} members"), async || {
+            let described = self.client.admin().get_group(GROUP).await;
+            let group = described.map_err(|error| error.to_string())?.group;
+            observe(group.unwrap(), |group| {
+                (group.members, group.state()) == (members, GroupState::Stable)
+            })
+        })
+        .await
+    }
+}

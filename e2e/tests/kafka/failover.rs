@@ -1,0 +1,122 @@
+//! A group member of every client keeps its position when its coordinator moves.
+
+use headwater_client::{Position, ResetTo};
+use headwater_e2e::{free_port, headwater};
+use headwater_wait::observe;
+
+use crate::client::{KafkaClient, Read, Step};
+use crate::cluster::{Cluster, GROUP, WAIT};
+use crate::proxy::{Fault, Proxy};
+use crate::stage::{PARTITIONS, TOPIC};
+
+/// Records per partition in each round.
+const ROUND: u64 = 10;
+/// The group's offset in each partition before the member starts.
+const COMMITTED: u64 = 6;
+
+pub(crate) async fn a_member_survives_a_restart_of_each_broker(client: &KafkaClient) {
+    let mut cluster = Cluster::start().await;
+    let mut member = Member::start(&cluster, client).await;
+    let mut end = ROUND;
+    member.catch_up(&cluster, end).await;
+    for index in 0..3 {
+        // The member may be fetching or committing these when the broker goes down.
+        cluster.produce(PARTITIONS, ROUND).await;
+        match index {
+            1 => drop(cluster.brokers[index].kill()),
+            _ => assert!(cluster.brokers[index].stop().success()),
+        }
+        cluster.produce(PARTITIONS, ROUND).await;
+        end += 2 * ROUND;
+        member.catch_up(&cluster, end).await;
+        cluster.brokers[index].restart();
+        cluster.wait_until_in_sync().await;
+    }
+    cluster.produce(PARTITIONS, ROUND).await;
+    member.catch_up(&cluster, end + ROUND).await;
+}
+
+/// Old clients send `OffsetFetch` v1, which has no top-level error, and take an empty response for a new group.
+pub(crate) async fn a_member_retries_an_offset_fetch_at_the_new_coordinator(client: &KafkaClient) {
+    let [ports, advertised] = [(); 2].map(|()| [(); 3].map(|()| free_port()));
+    let cluster = Cluster::start_on(ports, advertised).await;
+    let mut proxies = Vec::new();
+    for (port, broker_port) in advertised.into_iter().zip(ports) {
+        proxies.push(Proxy::start(port, broker_port, Fault::HoldOffsetFetch).await);
+    }
+    let mut member = Member::start(&cluster, client).await;
+    let coordinator = WAIT.until("the member requests its offsets", async || {
+        proxies.iter().position(Proxy::is_triggered)
+    });
+    let id = (coordinator.await + 1).to_string();
+    let drain = ["broker", "drain", &id, "--yes", "--wait"];
+    let drained = headwater(&cluster.brokers[0].endpoint(), &drain);
+    assert!(drained.status.success(), "{drained:?}");
+    proxies.iter().for_each(Proxy::disarm);
+    member.catch_up(&cluster, ROUND).await;
+}
+
+/// A running member, and the offsets that it may deliver next.
+struct Member {
+    step: Step,
+    /// Per partition, the first offset that it has not delivered.
+    next: [u64; PARTITIONS as usize],
+    /// The group's offset in all partitions at the end of the last round.
+    committed: u64,
+    /// The same one round earlier. Redeliveries from before the last commit may still be in the pipe.
+    redelivery_min: u64,
+}
+
+impl Member {
+    /// Starts it in a group that has committed a part of the first round.
+    async fn start(cluster: &Cluster, client: &KafkaClient) -> Member {
+        cluster.produce(PARTITIONS, ROUND).await;
+        let (admin, topics) = (cluster.client.admin(), [(TOPIC.to_owned(), Vec::new())]);
+        let to = ResetTo::Position(Position::Offset(COMMITTED));
+        admin
+            .reset_offsets(GROUP, &topics, to, false)
+            .await
+            .unwrap();
+        Member {
+            step: cluster.follow(client),
+            next: [COMMITTED; PARTITIONS as usize],
+            committed: COMMITTED,
+            redelivery_min: COMMITTED,
+        }
+    }
+
+    /// Waits until it has delivered and committed all partitions up to `end`.
+    async fn catch_up(&mut self, cluster: &Cluster, end: u64) {
+        self.committed_offsets(cluster).await;
+        while self.next.iter().any(|next| *next < end) {
+            let read: Read = self.step.take(1).await.remove(0);
+            let next = &mut self.next[read.partition as usize];
+            assert!(read.offset <= *next, "it skipped offset {next}: {read:?}");
+            assert!(
+                read.offset >= self.redelivery_min,
+                "it ignored the commit of offset {}: {read:?}",
+                self.redelivery_min
+            );
+            *next = (*next).max(read.offset + 1);
+        }
+        WAIT.until(&format!("offset {end} is committed"), async || {
+            let offsets = self.committed_offsets(cluster).await;
+            observe(offsets, |offsets| *offsets == [end; PARTITIONS as usize])
+        })
+        .await;
+        self.redelivery_min = std::mem::replace(&mut self.committed, end);
+    }
+
+    /// Panics if a commit of an earlier round is lost.
+    async fn committed_offsets(&self, cluster: &Cluster) -> Vec<u64> {
+        let offsets = cluster.committed().await;
+        let kept = offsets.iter().filter(|offset| **offset >= self.committed);
+        assert_eq!(
+            kept.count(),
+            PARTITIONS as usize,
+            "{offsets:?} after a commit of {}",
+            self.committed
+        );
+        offsets
+    }
+}

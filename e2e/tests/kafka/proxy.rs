@@ -1,0 +1,103 @@
+//! A proxy in front of a broker, which injects one fault.
+
+use std::io;
+use std::net::Ipv4Addr;
+
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+/// API keys, which follow the length of a request.
+const PRODUCE: &[u8] = &[0, 0];
+const OFFSET_FETCH: &[u8] = &[0, 9];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fault {
+    /// Closes the connection when the broker has answered the first `Produce` request.
+    DropProduceResponse,
+    /// Delays the first `OffsetFetch` request until [`Proxy::disarm`].
+    HoldOffsetFetch,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    Armed(Fault),
+    Triggered,
+    Disarmed,
+}
+
+/// Stops when dropped.
+pub(crate) struct Proxy {
+    state: watch::Sender<State>,
+    _accepting: JoinSet<()>,
+}
+
+impl Proxy {
+    pub(crate) async fn start(port: u16, broker_port: u16, fault: Fault) -> Proxy {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))
+            .await
+            .unwrap();
+        let state = watch::Sender::new(State::Armed(fault));
+        let mut accepting = JoinSet::new();
+        let shared = state.clone();
+        accepting.spawn(async move {
+            let mut connections = JoinSet::new();
+            loop {
+                let (client, _) = listener.accept().await.unwrap();
+                let broker = TcpStream::connect((Ipv4Addr::LOCALHOST, broker_port)).await;
+                connections.spawn(forward(client, broker.unwrap(), shared.clone()));
+            }
+        });
+        Proxy {
+            state,
+            _accepting: accepting,
+        }
+    }
+
+    pub(crate) fn is_triggered(&self) -> bool {
+        *self.state.borrow() == State::Triggered
+    }
+
+    pub(crate) fn disarm(&self) {
+        self.state.send_replace(State::Disarmed);
+    }
+}
+
+/// Forwards one request at a time, until either side closes the connection.
+async fn forward(
+    mut client: TcpStream,
+    mut broker: TcpStream,
+    state: watch::Sender<State>,
+) -> io::Result<()> {
+    let trigger = |fault| {
+        state.send_if_modified(|state| {
+            let is_armed = *state == State::Armed(fault);
+            if is_armed {
+                *state = State::Triggered;
+            }
+            is_armed
+        })
+    };
+    loop {
+        let request = frame(&mut client).await?;
+        if request[4..].starts_with(OFFSET_FETCH) && trigger(Fault::HoldOffsetFetch) {
+            let mut changes = state.subscribe();
+            changes.wait_for(|it| *it == State::Disarmed).await.unwrap();
+        }
+        broker.write_all(&request).await?;
+        let response = frame(&mut broker).await?;
+        if request[4..].starts_with(PRODUCE) && trigger(Fault::DropProduceResponse) {
+            return Ok(());
+        }
+        client.write_all(&response).await?;
+    }
+}
+
+/// A request or a response, with its length prefix.
+async fn frame(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
+    let length = stream.read_u32().await?;
+    let mut frame = length.to_be_bytes().to_vec();
+    stream.take(length.into()).read_to_end(&mut frame).await?;
+    Ok(frame)
+}
