@@ -11,6 +11,7 @@ mod history;
 pub mod kubernetes;
 mod load;
 mod port;
+mod postgres;
 mod process;
 mod program;
 mod require;
@@ -23,6 +24,7 @@ pub use cluster::start_cluster;
 pub use history::{History, read_all};
 pub use load::Load;
 pub use port::free_port;
+pub use postgres::Postgres;
 pub use process::Process;
 pub use program::{
     Program, all_flights, dist_folder, headwater, headwater_at_home, repository, sample_day,

@@ -9,15 +9,18 @@ use serde_json::{Value, json};
 use crate::job::{Job, QUICK_JVM, kcat};
 use crate::servers::{Apache, Headwater};
 
-const CLIENTS: [&str; 8] = [
+const CLIENTS: [&str; 11] = [
     "java",
     "librdkafka",
     "kcat",
     "franz-go",
+    "kafka-go",
     "sarama",
+    "sarama-1.38",
     "kafkajs",
     "aiokafka",
     "kafka-python",
+    "kafka-python-2.0",
 ];
 
 /// The steps whose output differs. `docs/clients.md` has the same list.
@@ -87,7 +90,13 @@ fn steps(client: &str) -> Vec<(&'static str, String, String)> {
         step("seek", format!("read {client} 5 {}", start_ms + 5));
         step("admin", format!("admin {client}-admin"));
     }
-    step("transaction", format!("transact {client}"));
+    if client == "kafkajs" {
+        step("reset", format!("reset {client} {client}"));
+        step("replay", format!("group {client} 11 {client}"));
+    }
+    if !["kafka-go", "kafka-python-2.0"].contains(&client) {
+        step("transaction", format!("transact {client}"));
+    }
     steps
 }
 

@@ -1,11 +1,12 @@
 //! Third-party programs as child processes, with their output in files.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use headwater_e2e::{Process, kafka_clients};
+use headwater_e2e::{Process, kafka_clients, repository};
 use headwater_wait::Wait;
 use tempfile::TempDir;
 
@@ -21,9 +22,10 @@ pub(crate) const QUICK_JVM: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 
 /// A JVM with Apache Kafka's jars. `line` is the main class and its arguments, separated by spaces.
 pub(crate) fn java(options: &str, line: &str) -> Command {
+    let classes = ["apache/*", "streams"].map(|path| kafka_clients().join(path));
     let mut command = Command::new("java");
     command
-        .env("CLASSPATH", kafka_clients().join("apache/*"))
+        .env("CLASSPATH", std::env::join_paths(classes).unwrap())
         .arg("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
         .args(options.split_whitespace())
         .args(line.split_whitespace());
@@ -82,6 +84,11 @@ impl Job {
         self.process.wait(PATIENCE).expect("it ends").success()
     }
 
+    /// Sends `SIGTERM` and waits for the end of the program.
+    pub(crate) fn stop(mut self) {
+        self.process.stop(PATIENCE).expect("it stops");
+    }
+
     /// Waits for the program to succeed, and returns its standard output.
     pub(crate) fn finish(mut self) -> String {
         assert!(self.wait(), "the program failed");
@@ -120,9 +127,44 @@ pub(crate) fn tool(bootstrap: &str, line: &str) -> Job {
 
 /// Runs kcat and returns its output. Arguments are separated by spaces.
 pub(crate) fn kcat(bootstrap: &str, arguments: &str, input: &str) -> String {
+    start_kcat(bootstrap, arguments, input).finish()
+}
+
+/// [`kcat`] without input; `None` if it fails, as for a topic that does not exist yet.
+pub(crate) fn try_kcat(bootstrap: &str, arguments: &str) -> Option<String> {
+    let mut job = start_kcat(bootstrap, arguments, "");
+    job.wait().then(|| job.read("stdout"))
+}
+
+fn start_kcat(bootstrap: &str, arguments: &str, input: &str) -> Job {
     let mut command = Command::new("kcat");
     command.args(["-b", bootstrap]).args(arguments.split(' '));
-    Job::start(&mut command, input).finish()
+    Job::start(&mut command, input)
+}
+
+/// Creates a topic of one partition for each line, which has its name and any `key=value` settings.
+pub(crate) fn create_topics(bootstrap: &str, lines: &str) {
+    let mut command = Command::new(kafka_clients().join("python/bin/python"));
+    let script = repository().join("clients/kafka/python/create_topics.py");
+    Job::start(command.arg(script).arg(bootstrap), lines).finish();
+}
+
+/// The `key=value` settings of each topic that has any of its own, as `kafka-configs` shows them.
+pub(crate) fn topic_settings(bootstrap: &str) -> BTreeMap<String, Vec<String>> {
+    let mut command = java(
+        QUICK_JVM,
+        "kafka.admin.ConfigCommand --describe --entity-type topics",
+    );
+    let output = Job::start(command.args(["--bootstrap-server", bootstrap]), "").finish();
+    let topics = output
+        .split("Dynamic configs for topic ")
+        .filter_map(|block| {
+            let mut first_words = block.lines().filter_map(|it| it.split_whitespace().next());
+            let topic = first_words.next()?.to_owned();
+            let settings: Vec<String> = first_words.map(str::to_owned).collect();
+            (!settings.is_empty()).then_some((topic, settings))
+        });
+    topics.collect()
 }
 
 /// One line for each number.

@@ -5,20 +5,24 @@
 
 mod connect;
 mod cost;
+mod debezium;
 mod differences;
 mod job;
+mod mariadb;
 mod mirror;
 mod servers;
 mod streams;
 mod suites;
 mod tools;
+mod versioned_store;
+mod worker;
 
 /// Panics unless both installation scripts have run.
 fn require_installed() {
-    let suite = headwater_e2e::kafka_clients().join("librdkafka/tests/test-runner");
+    let class = headwater_e2e::kafka_clients().join("streams/PricedOrders.class");
     assert!(
-        suite.is_file(),
+        class.is_file(),
         "{} is missing: run clients/kafka/install-proofs",
-        suite.display()
+        class.display()
     );
 }

@@ -1,8 +1,12 @@
-//! MirrorMaker 2 moves a topic and a group from Apache Kafka to Headwater, with the file of `docs/clients.md`.
+//! MirrorMaker 2 moves topics and a group from Apache Kafka to Headwater, with the file of `docs/clients.md`.
+
+use std::path::Path;
 
 use headwater_e2e::repository;
 
-use crate::job::{Job, QUICK_JVM, java, kcat, lines, properties, tool};
+use crate::job::{
+    Job, QUICK_JVM, create_topics, java, kcat, lines, properties, tool, topic_settings, try_kcat,
+};
 use crate::servers::{Apache, Headwater};
 
 /// Checkpoints every second and offset syncs for every record, so that the group's offset is translated exactly.
@@ -12,6 +16,30 @@ const EAGER: &str = "
     offset.flush.interval.ms = 1000
     offset.lag.max = 0
     plugin.discovery = service_load";
+
+/// One for each source topic. MirrorMaker 2 copies all of these by default.
+const SETTINGS: [&str; 20] = [
+    "cleanup.policy=compact",
+    "compression.type=lz4",
+    "compression.gzip.level=9",
+    "compression.zstd.level=10",
+    "delete.retention.ms=3600000",
+    "file.delete.delay.ms=1000",
+    "flush.messages=1",
+    "flush.ms=0",
+    "index.interval.bytes=8192",
+    "max.compaction.lag.ms=86400000",
+    "max.message.bytes=20971520",
+    "message.timestamp.after.max.ms=9223372036854775807",
+    "min.cleanable.dirty.ratio=0.01",
+    "min.compaction.lag.ms=60000",
+    "preallocate=true",
+    "retention.bytes=1073741824",
+    "retention.ms=9223372036854775807",
+    "segment.index.bytes=41943040",
+    "segment.jitter.ms=1000",
+    "segment.ms=10000",
+];
 
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
@@ -30,20 +58,8 @@ fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
     kcat(old, "-P -t orders", &lines(0..100));
     assert_eq!(consume(old), lines(0..100));
 
-    let page = std::fs::read_to_string(repository().join("docs/clients.md")).unwrap();
-    let documented = page
-        .split("```")
-        .find_map(|it| it.strip_prefix("properties"));
-    // The last value of a property counts.
-    let settings = format!(
-        "{}{EAGER}
-         kafka.bootstrap.servers = {old}
-         headwater.bootstrap.servers = {new}",
-        documented.expect("the page has the file")
-    );
-    let folder = tempfile::tempdir().unwrap();
-    let mut command = java(QUICK_JVM, "org.apache.kafka.connect.mirror.MirrorMaker");
-    let mut mirror = Job::start(command.arg(properties(folder.path(), &settings)), "");
+    let directory = tempfile::tempdir().unwrap();
+    let mut mirror = start_mirror(directory.path(), old, new, EAGER);
     mirror.until("the group arrives", |_| {
         headwater.committed("billing") == 100
     });
@@ -52,4 +68,54 @@ fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
     kcat(old, "-P -t orders", &lines(100..200));
     assert_eq!(consume(new), lines(100..200));
     assert_eq!(kcat(new, "-C -e -t orders", ""), lines(0..200));
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn topics_arrive_with_their_records_and_settings() {
+    crate::require_installed();
+    let apache = Apache::start(QUICK_JVM);
+    let headwater = Headwater::start(&["topics.auto_create=true"]);
+    let (old, new) = (&apache.bootstrap, &headwater.bootstrap);
+    let topics = SETTINGS.map(|setting| format!("orders-{}", setting.split('=').next().unwrap()));
+    let definitions = topics.iter().zip(SETTINGS);
+    let definitions = definitions.map(|(topic, setting)| format!("{topic} {setting}\n"));
+    create_topics(old, &definitions.collect::<String>());
+    for topic in &topics {
+        // A compacted topic requires keys.
+        kcat(old, &format!("-P -k key -t {topic}"), &lines(0..100));
+    }
+
+    let directory = tempfile::tempdir().unwrap();
+    let mut mirror = start_mirror(directory.path(), old, new, "");
+    for topic in &topics {
+        let read = format!("-C -e -X allow.auto.create.topics=false -t {topic}");
+        mirror.until(&format!("{topic} arrives"), |_| {
+            try_kcat(new, &read) == Some(lines(0..100))
+        });
+    }
+    let [ours, theirs] = [new, old].map(|bootstrap| {
+        let mut settings = topic_settings(bootstrap);
+        settings.retain(|topic, _| topics.contains(topic));
+        settings
+    });
+    assert_eq!(theirs.len(), SETTINGS.len());
+    assert_eq!(ours, theirs);
+}
+
+/// Starts MirrorMaker 2 with the documented file and `more` settings.
+fn start_mirror(directory: &Path, old: &str, new: &str, more: &str) -> Job {
+    let page = std::fs::read_to_string(repository().join("docs/clients.md")).unwrap();
+    let documented = page
+        .split("```")
+        .find_map(|it| it.strip_prefix("properties"));
+    // The last value of a property counts.
+    let settings = format!(
+        "{}{more}
+         kafka.bootstrap.servers = {old}
+         headwater.bootstrap.servers = {new}",
+        documented.expect("the page has the file")
+    );
+    let mut command = java(QUICK_JVM, "org.apache.kafka.connect.mirror.MirrorMaker");
+    Job::start(command.arg(properties(directory, &settings)), "")
 }

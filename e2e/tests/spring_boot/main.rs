@@ -15,12 +15,12 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use headwater_client::{ProducerConfig, ProducerRecord};
-use headwater_e2e::{Tool, read_all, require, seed};
+use headwater_e2e::{Postgres, Tool, read_all, require, seed};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng};
 
 use customers::{Customers, Order};
-use database::{Database, Postgres};
+use database::Database;
 use shop::Shop;
 
 const CUSTOMERS: usize = 20;
@@ -40,7 +40,7 @@ async fn kills_lose_and_duplicate_no_order_on_three_brokers() {
 #[ignore = "needs a JDK, Maven and PostgreSQL"]
 async fn kills_lose_and_duplicate_no_order_in_postgresql() {
     require(&[Tool::Java, Tool::Maven]);
-    kill_under_load(Database::Postgres(Postgres::start()), 1).await;
+    kill_under_load(Database::Postgres(Postgres::start(&[])), 1).await;
 }
 
 async fn kill_under_load(database: Database, brokers: usize) {

@@ -41,6 +41,7 @@ fn tools(proof: Proof) -> &'static str {
         Proof::StoreOutage => "versitygw",
         Proof::Packages => "systemd-analyze",
         Proof::KafkaClients => "kcat grpcurl",
+        Proof::Debezium => "kcat mariadb postgresql",
         Proof::Cluster
         | Proof::KafkaEcosystem
         | Proof::KafkaDifferences
@@ -93,7 +94,9 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             vec![tests]
         }
         Proof::KafkaClients => {
-            let three = |brokers| with(e2e("kafka", 4, ""), "HEADWATER_KAFKA_BROKERS", brokers);
+            // The skipped modules always start three brokers.
+            let tests = || e2e("kafka", 4, "--skip failover:: --skip long:: --skip tour::");
+            let three = |brokers| with(tests(), "HEADWATER_KAFKA_BROKERS", brokers);
             vec![
                 script("clients/kafka/install"),
                 e2e("kafka", 4, ""),
@@ -101,7 +104,10 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
                 three("one"),
             ]
         }
-        Proof::KafkaEcosystem => kafka_proofs("tools:: connect:: streams:: mirror::"),
+        Proof::KafkaEcosystem => {
+            kafka_proofs("tools:: connect:: streams:: versioned_store:: mirror::")
+        }
+        Proof::Debezium => kafka_proofs("debezium::"),
         Proof::KafkaDifferences => kafka_proofs("differences::"),
         Proof::KafkaProtocol => vec![
             script("clients/kafka/install-proofs"),

@@ -58,6 +58,8 @@ pub(super) enum Proof {
     KafkaClients,
     /// Runs Kafka's tools, Connect, Streams and MirrorMaker 2.
     KafkaEcosystem,
+    /// Runs Debezium with MariaDB and with PostgreSQL.
+    Debezium,
     /// Compares what the Kafka clients get from Headwater and from Apache Kafka.
     KafkaDifferences,
     /// Sends generated raw requests to Apache Kafka and to Headwater, and compares both with the recorded responses.
@@ -97,6 +99,7 @@ impl Proof {
             }
             Proof::KafkaClients => vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka"],
             Proof::KafkaEcosystem
+            | Proof::Debezium
             | Proof::KafkaDifferences
             | Proof::KafkaSuites
             | Proof::KafkaCost => {

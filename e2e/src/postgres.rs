@@ -1,0 +1,129 @@
+//! A PostgreSQL server from Debian's package.
+
+use std::fs::File;
+use std::os::unix::fs::chown;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use crate::{Process, free_port};
+
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// A server on loopback, stopped when dropped. If the test runs as root, the server runs as the package's user.
+pub struct Postgres {
+    port: u16,
+    programs: PathBuf,
+    user: Option<(u32, u32)>,
+    process: Process,
+    _folder: tempfile::TempDir,
+}
+
+impl Postgres {
+    /// The superuser, who needs no password.
+    pub const USER: &str = "orders";
+
+    /// Starts a server with the empty database `postgres`. Settings are `key=value`.
+    pub fn start(settings: &[&str]) -> Postgres {
+        let programs = programs();
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let user = rustix::process::geteuid().is_root().then(|| {
+            let (user, group) = (id("-u"), id("-g"));
+            chown(folder.path(), Some(user), Some(group)).expect("root may give a folder away");
+            (user, group)
+        });
+        let port = free_port();
+        let data = folder.path().join("data");
+        let mut create = run_as(user, &programs.join("initdb"));
+        create.args([
+            "--auth=trust",
+            "--username",
+            Postgres::USER,
+            "--encoding=UTF8",
+        ]);
+        let created = create.arg("--pgdata").arg(&data).output();
+        let created = created.expect("initdb runs");
+        assert!(created.status.success(), "{created:?}");
+
+        let log = File::create(folder.path().join("server.log")).expect("the folder is new");
+        let mut server = run_as(user, &programs.join("postgres"));
+        server
+            .arg("-D")
+            .arg(&data)
+            .args(["-h", "127.0.0.1", "-p", &port.to_string(), "-k", ""])
+            .args(settings.iter().flat_map(|setting| ["-c", setting]))
+            .stderr(log);
+        let mut process = Process::start(&mut server).expect("postgres runs");
+        let ready = process.wait_until(PATIENCE, || {
+            let mut ask = run_as(user, &programs.join("pg_isready"));
+            let asked = ask.args(["-q", "-h", "127.0.0.1", "-p", &port.to_string()]);
+            asked.status().expect("pg_isready runs").success()
+        });
+        ready.expect("PostgreSQL serves");
+        Postgres {
+            port,
+            programs,
+            user,
+            process,
+            _folder: folder,
+        }
+    }
+
+    /// Its TCP port.
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    /// Runs a statement and returns its rows as CSV, without a header.
+    pub fn query(&self, sql: &str) -> String {
+        let mut psql = run_as(self.user, &self.programs.join("psql"));
+        psql.args(["-h", "127.0.0.1", "-p", &self.port.to_string()])
+            .args([
+                "-U",
+                Postgres::USER,
+                "-d",
+                "postgres",
+                "--csv",
+                "-t",
+                "-c",
+                sql,
+            ]);
+        let output = psql.output().expect("psql runs");
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).expect("the database is in UTF-8")
+    }
+}
+
+impl Drop for Postgres {
+    /// `SIGKILL` would leave its shared memory behind.
+    fn drop(&mut self) {
+        self.process.interrupt(PATIENCE);
+    }
+}
+
+/// The folder of the newest version's programs, which are not in the path.
+fn programs() -> PathBuf {
+    let versions = std::fs::read_dir("/usr/lib/postgresql")
+        .expect("PostgreSQL is missing: install it with `apt-get install postgresql`");
+    let newest = versions
+        .map(|version| version.expect("a folder can be read").path())
+        .max();
+    newest.expect("a version is installed").join("bin")
+}
+
+fn id(which: &str) -> u32 {
+    let output = Command::new("id").args([which, "postgres"]).output();
+    let text = String::from_utf8(output.expect("id runs").stdout).expect("a number");
+    text.trim().parse().expect("the package makes this user")
+}
+
+fn run_as(user: Option<(u32, u32)>, program: &Path) -> Command {
+    let mut command = Command::new(program);
+    // The folder of who runs the tests may be closed to that user.
+    command.current_dir("/");
+    if let Some((user, group)) = user {
+        command.uid(user).gid(group);
+    }
+    command
+}

@@ -1,0 +1,62 @@
+//! A distributed Kafka Connect worker.
+
+use std::process::Command;
+
+use headwater_e2e::free_port;
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::job::{Job, QUICK_JVM, java, properties};
+
+pub(crate) struct Worker {
+    command: Command,
+    url: String,
+    _directory: TempDir,
+}
+
+impl Worker {
+    /// The required settings for one broker, and `more`.
+    pub(crate) fn new(bootstrap: &str, more: &str) -> Worker {
+        let url = format!("http://127.0.0.1:{}", free_port());
+        let settings = format!(
+            "bootstrap.servers={bootstrap}
+             listeners={url}
+             group.id=workers
+             plugin.discovery=service_load
+             config.storage.topic=connect-configs
+             offset.storage.topic=connect-offsets
+             status.storage.topic=connect-status
+             config.storage.replication.factor=1
+             offset.storage.replication.factor=1
+             status.storage.replication.factor=1
+             {more}"
+        );
+        let directory = tempfile::tempdir().unwrap();
+        let mut command = java(QUICK_JVM, "org.apache.kafka.connect.cli.ConnectDistributed");
+        command.arg(properties(directory.path(), &settings));
+        Worker {
+            command,
+            url,
+            _directory: directory,
+        }
+    }
+
+    pub(crate) fn start(&mut self) -> Job {
+        Job::start(&mut self.command, "")
+    }
+
+    pub(crate) fn create_connector(&self, process: &mut Job, name: &str, config: &Value) {
+        let url = format!("{}/connectors/{name}/config", self.url);
+        process.until("the connector is created", |_| put(&url, config));
+    }
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn put(url: &str, body: &Value) -> bool {
+    // An error means that it is installed already.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let client = reqwest::Client::builder().no_proxy().build().unwrap();
+    let request = client.put(url).header("Content-Type", "application/json");
+    let answer = request.body(body.to_string()).send().await;
+    answer.is_ok_and(|answer| answer.status().is_success())
+}
