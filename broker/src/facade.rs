@@ -13,6 +13,7 @@ mod produce;
 mod room;
 mod route;
 mod tier;
+mod validate;
 mod verify;
 
 use std::sync::Arc;
@@ -106,6 +107,9 @@ pub struct Shared {
     /// and one on the disk may read for long.
     searching: Arc<Mutex<()>>,
     opening: fetch::Openings,
+    validations: validate::Validations,
+    /// Held while the feature level is raised for more producers.
+    raising: Arc<Mutex<()>>,
     tails: TailCache,
     pub(crate) contact: watch::Sender<Contact>,
     next_stream: AtomicU64,

@@ -108,6 +108,19 @@ pub const DECODED_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize;
 /// needs, 28 MiB at most, beyond the budget for answers. Encoding an answer takes longer than opening it.
 pub const OPENINGS_MAX: usize = 2;
 
+/// Decompressed bytes of a produced batch that are validated on the async runtime, in about a millisecond at most.
+pub const VALIDATE_INLINE_BYTES_MAX: usize = 256 << 10;
+/// Expected compression ratio. Batches that would exceed [`VALIDATE_INLINE_BYTES_MAX`] by it go to a thread at once.
+pub const VALIDATE_INLINE_RATIO: usize = 8;
+/// Validated bytes per unit of a task's budget. Tokio grants 128 units, so a task yields after 1 MiB.
+pub const VALIDATE_BUDGET_BYTES: usize = 8 << 10;
+/// Decompressed bytes of a produced batch that are validated in one buffer. Larger batches are streamed, one at a time.
+pub const VALIDATE_BUFFERED_BYTES_MAX: usize = 8 << 20;
+/// Threads that validate in a buffer. Each takes up to twice the buffer and what its codec needs, beyond the budget.
+pub const VALIDATIONS_MAX: usize = 4;
+/// The codec's window in a streamed validation takes at most this part of the memory limit. Zstd's largest is 128 MiB.
+pub const VALIDATE_WINDOW_SHARE: u64 = 4;
+
 /// How long a reader may leave an answer that goes beyond the memory for answers, while another waits for the turn. A
 /// healthy one takes the largest in a second.
 pub const BEYOND_TAKEN_MAX: Duration = Duration::from_secs(10);
@@ -326,7 +339,7 @@ pub const KAFKA_STALL_MAX: Duration = Duration::from_secs(30);
 /// sent.
 pub const KAFKA_ANSWERS_WAITING_MAX: usize = 1_024;
 
-/// Pairs of a producer and a partition with a refused batch that one Kafka connection tracks, 17 bytes each.
+/// Pairs of a producer and a partition with a refused batch that one Kafka connection tracks, 33 bytes each.
 pub const KAFKA_REFUSED_PRODUCERS_MAX: usize = REQUEST_PARTITIONS_MAX;
 
 /// Window of one HTTP/2 stream: never stalls a batch of ordinary size.
@@ -417,10 +430,6 @@ pub const TRASH_FILES_PER_STEP: usize = 64;
 
 /// Bytes of a segment between two entries of its sparse indexes: a lookup scans at most this much.
 pub const INDEX_INTERVAL_BYTES: u32 = 16 * 1024;
-
-/// Idempotent producers that one partition remembers, see the design of idempotence in
-/// `headwater-log`.
-pub const PRODUCERS_PER_PARTITION_MAX: usize = 1_000;
 
 /// The least window of a connection, where memory is short: one batch of ordinary size.
 pub const HTTP2_CONNECTION_WINDOW_BYTES_MIN: u32 = 1 << 20;

@@ -1,7 +1,7 @@
 //! What happens in a run: producers, consumers, chaos; then quiet, in which all must come right.
 
 use bytes::Bytes;
-use headwater_core::replica::{Acks, Append, DuplicateIf, Input, Ticket};
+use headwater_core::replica::{Acks, Append, DuplicateIf, Input, PipelinePosition, Ticket};
 use headwater_log::sim::SimDisk;
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 
@@ -86,6 +86,7 @@ impl Simulation {
             expected_offset: None,
             order: None,
             duplicate_if: DuplicateIf::SameBytes,
+            pipeline: PipelinePosition::Unknown,
         };
         self.turn(id, vec![Input::Append(append)]);
     }

@@ -1,6 +1,6 @@
 //! What can go wrong in a log, with the facts as fields.
 
-use headwater_record::{Offset, RecordError};
+use headwater_record::Offset;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -60,14 +60,6 @@ pub enum LogError {
         got: usize,
         /// The limit, in bytes.
         max: usize,
-    },
-    /// A stored batch is sound, but its records do not decode within the bound given.
-    #[error("records of the batch at offset {offset}: {source}")]
-    Records {
-        /// Base offset of the batch.
-        offset: Offset,
-        /// What the codec said.
-        source: RecordError,
     },
     /// What a log was to be seeded with does not fit together.
     #[error("{path} cannot be seeded: {detail}")]

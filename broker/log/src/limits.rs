@@ -21,6 +21,16 @@ pub(crate) const PRODUCER_BATCHES_MAX: usize = 16;
 /// never sent again.
 pub(crate) const PRODUCER_IDLE_MS_MIN: i64 = 15 * 60 * 1000;
 
+/// Producers of one partition: 220 new ones per second for 15 minutes. Each takes 39 bytes in a snapshot.
+pub const PRODUCERS_MAX: usize = 200_000;
+
+/// The most recent producers of a partition, which never expire. Also the limit of older releases.
+pub const PRODUCERS_KEPT: usize = 1_000;
+
+/// Batches that a partition remembers besides the newest of each producer. Each takes 28 bytes in a snapshot, which
+/// thus stays below [`SMALL_FILE_BYTES_MAX`].
+pub(crate) const PRODUCER_HISTORY_MAX: usize = 200_000;
+
 /// Producer snapshots kept; a truncation that reaches below all of them reads the log instead.
 pub(crate) const PRODUCER_SNAPSHOTS_MAX: usize = 3;
 

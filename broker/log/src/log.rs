@@ -190,6 +190,11 @@ impl Log {
             .check(header, self.config.producers_max, now.wall_ms)
     }
 
+    /// Frees the state of idle producers. Call it periodically.
+    pub fn expire_producers(&mut self, now: Now) {
+        self.producers.expire(self.end, now.monotonic_ms);
+    }
+
     /// Writes one batch at the end, stamped; rolls first if due. Never syncs. Panics (broken invariant) unless
     /// `leader_epoch` was begun. After an I/O error the log refuses every further append, except when the disk was
     /// full: then nothing has changed and the append may be tried again.
@@ -227,9 +232,9 @@ impl Log {
         if let Err(source) = file.write_at(&[&stamp, rest], position) {
             return Err(self.write_failed(&segment, &*file, source));
         }
-        segment.with_index(|index| {
-            index.note(self.end.since(segment.base_offset()), position, &header);
-        });
+        let relative_offset = self.end.since(segment.base_offset());
+        let max_timestamp_ms = batch.max_timestamp_ms();
+        segment.with_index(|index| index.note(relative_offset, position, max_timestamp_ms));
         segment.set_end(header.end_offset(), position + header.size_bytes as u64);
         self.end = header.end_offset();
         self.active_since_ms.get_or_insert(now.monotonic_ms);

@@ -81,6 +81,8 @@ pub enum Bug {
     SessionIgnored,
     /// A new leader shows a high watermark that is behind what readers have seen.
     ServesAtOnce,
+    /// An unknown producer resumes with a batch whose predecessor is not stored.
+    ResumesBehind,
     /// Votes in the quorum are not on the disk.
     VoteUnwritten,
     /// Answers about groups do not wait for their records to be committed.

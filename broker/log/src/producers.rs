@@ -3,9 +3,11 @@
 use crate::append_times::Appended;
 use crate::files::Fields;
 use crate::frame::{frame, unframe};
-use crate::limits::{PRODUCER_BATCHES_MAX, PRODUCER_IDLE_MS_MIN};
+use crate::limits::{
+    PRODUCER_BATCHES_MAX, PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN, PRODUCERS_KEPT,
+};
 use headwater_record::{BatchHeader, Offset, ProducerIdentity};
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeSet, HashMap, VecDeque};
 
 const MAGIC: [u8; 4] = *b"HWPR";
 
@@ -75,12 +77,20 @@ pub fn highest_producer_id(snapshot: &[u8]) -> Option<i64> {
     known.max(producers.expired_id_max)
 }
 
-/// State of all producers of a partition, by producer id.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// State of all producers of a partition. Eviction goes by offset, so replicas and recovery evict the same producers.
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Producers {
     by_id: HashMap<i64, Producer>,
-    /// The highest id that has expired. Ids are given out in order, so that one above it has never been here.
+    /// Offset of the newest batch and id of each producer.
+    by_recency: BTreeSet<(Offset, i64)>,
+    /// The highest id that has expired.
     expired_id_max: Option<i64>,
+    /// Batches other than the newest of each producer.
+    history: usize,
+    /// Producers whose newest batch is below this offset have no history.
+    trimmed_below: Offset,
+    /// The log end at a time of the monotonic clock. Producers below it have been idle since.
+    idle_mark: Option<(Offset, u64)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -141,7 +151,19 @@ impl Producers {
             producer.batches.retain(|batch| batch.base_offset < end);
             !producer.batches.is_empty()
         });
-        self
+        Producers::new(self.by_id, self.expired_id_max)
+    }
+
+    fn new(by_id: HashMap<i64, Producer>, expired_id_max: Option<i64>) -> Producers {
+        let recency = |(id, producer): (&i64, &Producer)| (producer.newest().base_offset, *id);
+        let history = |producer: &Producer| producer.batches.len() - 1;
+        Producers {
+            by_recency: by_id.iter().map(recency).collect(),
+            history: by_id.values().map(history).sum(),
+            by_id,
+            expired_id_max,
+            ..Producers::default()
+        }
     }
 
     /// Classifies a batch; changes nothing.
@@ -195,7 +217,9 @@ impl Producers {
         let expires = |producer: &Producer| {
             wall_ms.saturating_sub(producer.idle_since_ms()) >= PRODUCER_IDLE_MS_MIN
         };
-        let has_room = self.by_id.len() < producers_max || self.by_id.values().any(expires);
+        let oldest = self.by_recency.first();
+        let oldest = oldest.and_then(|(_, id)| self.by_id.get(id));
+        let has_room = self.by_id.len() < producers_max || oldest.is_some_and(expires);
         match identity.base_sequence {
             0 if has_room => ProducerCheck::Fresh,
             0 => ProducerCheck::TooManyProducers { max: producers_max },
@@ -224,12 +248,16 @@ impl Producers {
             append_time_ms,
         };
         if !self.by_id.contains_key(&identity.id) {
-            self.make_room(producers_max);
+            self.evict(producers_max.saturating_sub(1), Offset::MAX);
         }
-        let producer = self.by_id.entry(identity.id).or_insert(Producer {
+        let producer = self.by_id.entry(identity.id).or_insert_with(|| Producer {
             epoch: identity.epoch,
-            batches: VecDeque::new(),
+            batches: VecDeque::with_capacity(1),
         });
+        if let Some(newest) = producer.batches.back() {
+            self.by_recency.remove(&(newest.base_offset, identity.id));
+            self.history -= producer.batches.len() - 1;
+        }
         if producer.epoch != identity.epoch {
             producer.epoch = identity.epoch;
             producer.batches.clear();
@@ -237,22 +265,55 @@ impl Producers {
         if producer.batches.len() == PRODUCER_BATCHES_MAX {
             producer.batches.pop_front();
         }
+        self.history += producer.batches.len();
         producer.batches.push_back(batch);
+        self.by_recency.insert((batch.base_offset, identity.id));
+        self.trim_history();
     }
 
-    /// Expires those that have been idle for longest. The check let only those go that were idle long enough; the order
-    /// (time, then id) is the same on every replica.
-    fn make_room(&mut self, producers_max: usize) {
-        while !self.by_id.is_empty() && self.by_id.len() >= producers_max {
-            let idlest = self
-                .by_id
-                .iter()
-                .map(|(&id, producer)| (producer.idle_since_ms(), id))
-                .min();
-            if let Some((_, id)) = idlest {
-                self.by_id.remove(&id);
-                self.expired_id_max = self.expired_id_max.max(Some(id));
+    /// Reduces the least recent producers to their newest batch, until the history is within its limit.
+    fn trim_history(&mut self) {
+        if self.history <= PRODUCER_HISTORY_MAX {
+            return;
+        }
+        for (offset, id) in self.by_recency.range((self.trimmed_below, i64::MIN)..) {
+            if let Some(producer) = self.by_id.get_mut(id) {
+                self.history -= producer.batches.len() - 1;
+                producer.batches = VecDeque::from([*producer.newest()]);
             }
+            self.trimmed_below = *offset;
+            if self.history <= PRODUCER_HISTORY_MAX {
+                return;
+            }
+        }
+    }
+
+    /// Evicts the least recent producers whose newest batch is below `below`, until `kept` remain.
+    pub(crate) fn evict(&mut self, kept: usize, below: Offset) {
+        while self.by_id.len() > kept
+            && let Some(&(offset, id)) = self.by_recency.first()
+            && offset < below
+        {
+            self.by_recency.pop_first();
+            if let Some(producer) = self.by_id.remove(&id) {
+                self.history -= producer.batches.len() - 1;
+            }
+            self.expired_id_max = self.expired_id_max.max(Some(id));
+        }
+    }
+
+    /// Frees the producers beyond [`PRODUCERS_KEPT`] that this process has seen idle for [`PRODUCER_IDLE_MS_MIN`]. Stored
+    /// append times play no part, because a crash can lose them.
+    pub(crate) fn expire(&mut self, log_end: Offset, monotonic_ms: u64) {
+        if self.by_id.len() <= PRODUCERS_KEPT {
+            self.idle_mark = None;
+            return;
+        }
+        let (below, since_ms) = *self.idle_mark.get_or_insert((log_end, monotonic_ms));
+        if monotonic_ms.saturating_sub(since_ms) >= PRODUCER_IDLE_MS_MIN.unsigned_abs() {
+            self.evict(PRODUCERS_KEPT, below);
+            self.by_id.shrink_to_fit();
+            self.idle_mark = Some((log_end, monotonic_ms));
         }
     }
 
@@ -306,9 +367,6 @@ impl Producers {
             }
             by_id.insert(id, Producer { epoch, batches });
         }
-        Some(Producers {
-            by_id,
-            expired_id_max,
-        })
+        Some(Producers::new(by_id, expired_id_max))
     }
 }

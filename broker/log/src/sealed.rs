@@ -2,6 +2,7 @@
 
 use crate::LogError;
 use crate::files::{self, PRODUCERS};
+use crate::limits::PRODUCERS_KEPT;
 use crate::log::Log;
 use crate::producers::Producers;
 use headwater_record::{LeaderEpoch, Offset};
@@ -68,11 +69,17 @@ impl Log {
         }
         let path = files::at_offset(self.key, end, PRODUCERS);
         let producers = files::read_small(&*self.env.disk, &path)?;
+        let producers = producers.and_then(|bytes| Producers::decode(&bytes));
+        // Every cold read loads the footer that holds these bytes.
+        let producers = producers.map(|mut producers| {
+            producers.evict(PRODUCERS_KEPT, Offset::MAX);
+            producers.encode()
+        });
         Ok(SegmentContext {
             epochs: self.epochs.covering(base..end),
             append_marks: self.append_times.within(base..end),
             latest_append_ms: self.append_times.latest_below(end),
-            producers: producers.filter(|bytes| Producers::decode(bytes).is_some()),
+            producers,
         })
     }
 }

@@ -134,7 +134,12 @@ impl Segment {
             (index.max_timestamp_ms >= timestamp_ms).then(|| index.at_time(timestamp_ms))
         };
         let place = |entry: Entry| self.place(entry, None);
-        if let Some(found) = self.read_index(find) {
+        if self.read_index(|index| index.has_legacy_times) == Some(true) {
+            let scanned = self.scan_index(env, epochs, self.end_offset(), self.size_bytes())?;
+            self.with_index(|index| index.correct_times(&scanned));
+        }
+        let find_current = |index: &SegmentIndex| (!index.has_legacy_times).then(|| find(index));
+        if let Some(found) = self.read_index(find_current).flatten() {
             return Ok(found.map(place));
         }
         if let Some(found) = self.locate_time_in_file(env, timestamp_ms)? {
@@ -224,6 +229,21 @@ impl Segment {
         epochs: &Epochs,
     ) -> Result<SegmentIndex, LogError> {
         let (end, size) = (self.end_offset(), self.size_bytes());
+        let index = self.scan_index(env, epochs, end, size)?;
+        // An append during the scan has made the index incomplete.
+        if (end, size) == (self.end_offset(), self.size_bytes()) {
+            self.write_index(env, &index);
+        }
+        Ok(index)
+    }
+
+    fn scan_index(
+        &self,
+        env: &LogEnv,
+        epochs: &Epochs,
+        end: Offset,
+        size: u64,
+    ) -> Result<SegmentIndex, LogError> {
         let reader = ChunkReader::new(self.open(env)?, self.log_path(), size);
         let context = Context {
             epochs: Some(epochs),
@@ -235,13 +255,12 @@ impl Segment {
             match walk.step()? {
                 Step::Batch(position, batch) => {
                     let relative_offset = batch.header().base_offset.since(self.base_offset);
-                    index.note(relative_offset, position, batch.header());
+                    index.note(relative_offset, position, batch.max_timestamp_ms());
                 }
                 Step::Invalid if walk.resync()?.is_some() => {}
                 Step::Invalid | Step::End => break,
             }
         }
-        self.write_index(env, &index);
         Ok(index)
     }
 

@@ -414,7 +414,7 @@ impl<'a> Part<'a> {
         let (position, base_offset) = self.skip_to(&mut reader, place, offset).ok()??;
         let bytes = reader.get(position, BatchHeader::SIZE_BYTES).ok()?;
         let header = self.context().header(&bytes, base_offset, true)?;
-        Some(header.max_timestamp_ms)
+        Some(header.max_timestamp_ms.max(header.base_timestamp_ms))
     }
 
     /// Position and base offset of the batch that holds `from`, by headers alone; `None` if one of them does not fit.
@@ -545,28 +545,12 @@ impl<'a> Part<'a> {
                 Sound::Damage(_) => continue,
                 Sound::End => return Ok(None),
             };
-            let header = batch.header();
-            if header.base_offset >= limit {
+            if batch.header().base_offset >= limit {
                 return Ok(None);
             }
-            let may_hold = header.max_timestamp_ms >= timestamp_ms
-                && header.end_offset() > view.local_start
-                && !header.is_control();
-            if !may_hold {
-                continue;
-            }
-            let failed = |source| LogError::Records {
-                offset: header.base_offset,
-                source,
-            };
-            for stored in batch.iter_records(decoded_bytes_max).map_err(failed)? {
-                let stored = stored.map_err(failed)?;
-                let found = stored.record.timestamp_ms >= timestamp_ms
-                    && stored.offset >= view.local_start
-                    && stored.offset < limit;
-                if found {
-                    return Ok(Some((stored.offset, stored.record.timestamp_ms)));
-                }
+            let found = batch.find_time(timestamp_ms, view.local_start..limit, decoded_bytes_max);
+            if found.is_some() {
+                return Ok(found);
             }
         }
     }

@@ -289,6 +289,13 @@ const BEHIND_TOPICS: &[Key] = &[
         help: "Maximum rate at which this broker sends existing records to the new replicas of moves.",
     },
     Key {
+        name: "produce.validate_batches",
+        default: "true",
+        form: Some(Form::Switch),
+        help: "Decompress and check each produced batch. Turn it off only for trusted producers: one \
+               malformed batch blocks a partition's consumers.",
+    },
+    Key {
         name: "limits.connections_max",
         default: "2000",
         form: Some(Form::Count(1, 1_000_000)),

@@ -49,6 +49,8 @@ pub struct Settings {
     pub reclaim_leadership: bool,
     /// Rate limit for the backlog that it sends to the new replicas of moves.
     pub move_bytes_per_second: u64,
+    /// Whether the records of produced batches are checked.
+    pub validate_batches: bool,
     /// Bounds on what clients can ask for.
     pub limits: Limits,
     /// The memory limit, divided.

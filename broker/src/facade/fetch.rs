@@ -2,6 +2,7 @@
 
 mod cold;
 mod everywhere;
+mod fill;
 mod hot;
 mod open;
 mod tier;
@@ -18,6 +19,7 @@ use headwater_record::{LeaderEpoch, Offset, StoredRecord};
 pub(super) use open::Openings;
 use tokio::time::{Instant, timeout_at};
 
+use self::fill::Fill;
 use super::{Broker, Route, blocking};
 use crate::error::BrokerError;
 use crate::findings::Finding;
@@ -128,7 +130,7 @@ impl Read {
     }
 }
 
-/// What was read, for the metrics and for `bytes_min`.
+/// What was read, for the metrics and the limit of the response.
 #[derive(Clone, Copy, Default)]
 struct Traffic {
     records: u64,
@@ -208,7 +210,11 @@ impl Broker {
                 .await;
             let failed = reads.iter().any(|read| read.fetched.result.is_err());
             let late = Instant::now() >= deadline || *draining.borrow();
-            if traffic.bytes >= bytes_min || failed || late {
+            let mut fill = Fill::new(bytes_min, bytes_max);
+            for Read { entry, fetched } in &reads {
+                fill.add(fetched, entry.as_ref().map_or(0, |(it, _)| it.bytes_max));
+            }
+            if fill.is_complete() || failed || late {
                 self.metrics
                     .observe_fetch(traffic.records, traffic.batches, traffic.bytes);
                 if records {
@@ -253,6 +259,10 @@ impl Broker {
     /// A reader is not told of a loss where another replica is about to take over: it might skip those records.
     fn finish(&self, Read { entry, mut fetched }: Read) -> FetchedPartition {
         self.note_damage(&fetched);
+        // The error replaces records that were read before it.
+        if let (Some((_, from)), Err(_)) = (&entry, &fetched.result) {
+            fetched.next_offset = *from;
+        }
         if let Some((FetchEntry { partition, .. }, _)) = entry
             && let Err(BrokerError::Read {
                 source: LogError::DataLoss { .. },

@@ -5,9 +5,11 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use headwater_core::ids::ProducerId;
+use headwater_core::metadata::{Command, KAFKA_LEVEL};
 use headwater_core::names::ProducerName;
 use headwater_core::replica::{
-    Acks, Append, DuplicateIf, Input, Order, OrderStream, Outcome, Refusal, Ticket,
+    Acks, Append, DuplicateIf, Input, Order, OrderStream, Outcome, PipelinePosition, Refusal,
+    Ticket,
 };
 use headwater_log::PartitionKey;
 use headwater_record::{
@@ -36,6 +38,8 @@ pub struct ProduceRequest {
     pub order: Option<Order>,
     /// How a retry is known.
     pub duplicate_if: DuplicateIf,
+    /// Decides whether an unknown producer may resume with this batch.
+    pub pipeline: PipelinePosition,
 }
 
 /// Plain records for a topic.
@@ -83,12 +87,33 @@ impl Broker {
         self.append(request, ReplyRoute::Call(sender), memory);
         let result = answer.await.unwrap_or(Err(Refusal::OutcomeUnknown));
         self.metrics.observe_produce(records, bytes, result.is_ok());
+        if let Err(refusal) = &result {
+            self.raise_producer_limit(refusal);
+        }
         let result = result.map_err(|refusal| BrokerError::Refused {
             topic: topic.to_string(),
             partition,
             refusal,
         });
         Produced { partition, result }
+    }
+
+    /// Raises the feature level in the background if a batch was refused for the lower limit of producers, and all brokers
+    /// support the higher one. The producer's retry then succeeds.
+    pub fn raise_producer_limit(&self, refusal: &Refusal) {
+        let (image, level) = (self.image(), KAFKA_LEVEL);
+        let is_due = matches!(refusal, Refusal::TooManyProducers { .. })
+            && image.feature_level() < level
+            && image.brokers().all(|it| it.feature_level_max >= level);
+        if is_due && let Ok(guard) = self.shared.raising.clone().try_lock_owned() {
+            let metadata = self.metadata.clone();
+            tokio::spawn(async move {
+                let _guard = guard;
+                if let Err(error) = metadata.propose(Command::RaiseFeatureLevel { level }).await {
+                    tracing::warn!(%error, level, "cannot raise the feature level for more producers");
+                }
+            });
+        }
     }
 
     /// Hands a batch on with the memory that it holds. Outcomes come by `route`, for each partition in the order of the
@@ -101,6 +126,7 @@ impl Broker {
             expected_offset,
             order,
             duplicate_if,
+            pipeline,
         } = request;
         let append = Append {
             ticket: Ticket(0),
@@ -109,6 +135,7 @@ impl Broker {
             expected_offset,
             order,
             duplicate_if,
+            pipeline,
         };
         let reply = ReplyTo::new(route, Some(memory));
         match partition {
@@ -163,6 +190,7 @@ impl Broker {
                 expected_offset: request.expected_offset,
                 order: None,
                 duplicate_if,
+                pipeline: PipelinePosition::Unknown,
             })
         };
         parts.into_iter().map(append).collect()

@@ -48,6 +48,7 @@ impl Forwarding {
             expected_offset: append.expected_offset,
             order: append.order,
             duplicate_if: append.duplicate_if,
+            pipeline: append.pipeline,
         };
         let handed = Handed::Batch(Box::new(HandedBatch {
             key,

@@ -1,6 +1,6 @@
 //! The parts of a forwarded request that sender and receiver share.
 
-use headwater_core::replica::{Acks, DuplicateIf, Order};
+use headwater_core::replica::{Acks, DuplicateIf, Order, PipelinePosition};
 use headwater_record::Offset;
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +13,9 @@ pub(crate) struct Terms {
     pub(crate) expected_offset: Option<Offset>,
     pub(crate) order: Option<Order>,
     pub(crate) duplicate_if: DuplicateIf,
+    /// Older brokers neither send nor read it.
+    #[serde(default)]
+    pub(crate) pipeline: PipelinePosition,
 }
 
 /// What brokers say of their own types.

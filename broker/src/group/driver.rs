@@ -8,7 +8,7 @@ use headwater_core::group::{
     Answer, Coordinator, GroupConfig, Input, Output, Refusal, Replay, ReplayError,
 };
 use headwater_core::ids::PartitionIdx;
-use headwater_core::replica::{self, Acks, DuplicateIf, Ticket, TurnContext};
+use headwater_core::replica::{self, Acks, DuplicateIf, PipelinePosition, Ticket, TurnContext};
 use headwater_log::LogError;
 use headwater_record::{Batch, Offset, batches};
 use tokio::sync::{mpsc, oneshot};
@@ -231,6 +231,7 @@ impl Turns {
             expected_offset: Some(at),
             order: None,
             duplicate_if: DuplicateIf::SameBytes,
+            pipeline: PipelinePosition::Unknown,
         };
         let slot = StreamSlot { lane: 0, index: 0 };
         let route = ReplyRoute::Stream(self.appended.clone(), slot);

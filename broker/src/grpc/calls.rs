@@ -7,7 +7,7 @@ use headwater_core::reason::Reason;
 use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
-use headwater_record::{LeaderEpoch, Offset, StoredRecord};
+use headwater_record::{LeaderEpoch, Offset};
 use tonic::{Request, Status};
 
 use super::convert;
@@ -175,16 +175,19 @@ fn unreached(topic: &str, partition: u32) -> BrokerError {
 
 fn fetched_partition(data: v1::PartitionData, entry: &FetchEntry) -> FetchedPartition {
     let offset = |offset| Offset::from_i64(offset).unwrap_or_default();
-    let stored = |record: v1::Record| {
-        let at = offset(record.offset);
-        let (record, _) = convert::records(vec![record]).ok()?.pop()?;
-        Some(StoredRecord { offset: at, record })
+    let next_offset = match (&data.error, entry.position) {
+        // Older leaders report the end of the records that the error replaced.
+        (Some(_), Position::Offset(asked)) => data.next_offset.min(asked),
+        _ => data.next_offset,
     };
     let result = match (data.error, data.records.is_empty()) {
         (Some(error), _) => Err(told(error, entry.position)),
         (None, true) => Ok(Payload::Batches(data.batches)),
         (None, false) => Ok(Payload::Records(
-            data.records.into_iter().filter_map(stored).collect(),
+            data.records
+                .into_iter()
+                .map(convert::stored_record)
+                .collect(),
         )),
     };
     FetchedPartition {
@@ -193,7 +196,7 @@ fn fetched_partition(data: v1::PartitionData, entry: &FetchEntry) -> FetchedPart
             high_watermark: offset(data.high_watermark),
             leader_epoch: LeaderEpoch(data.leader_epoch as u32),
         }),
-        next_offset: offset(data.next_offset),
+        next_offset: offset(next_offset),
         result,
     }
 }

@@ -157,6 +157,11 @@ fn record(index: usize, wire: v1::Record) -> Result<(Record, bool), BrokerError>
             message,
         ));
     }
+    Ok((stored_record(wire).record, has_time))
+}
+
+/// A record that another broker has read. The limits for produced records do not apply: batches can exceed them.
+pub(super) fn stored_record(wire: v1::Record) -> StoredRecord {
     let headers = wire.headers.into_iter().map(|header| Header {
         name: header.name,
         value: header.value,
@@ -165,9 +170,10 @@ fn record(index: usize, wire: v1::Record) -> Result<(Record, bool), BrokerError>
         key: wire.key,
         value: wire.value,
         headers: headers.collect(),
-        timestamp_ms,
+        timestamp_ms: wire.timestamp_ms.unwrap_or_default(),
     };
-    Ok((record, has_time))
+    let offset = Offset::from_i64(wire.offset).unwrap_or_default();
+    StoredRecord { offset, record }
 }
 
 pub(super) fn record_to_wire(stored: StoredRecord, partition: u32) -> v1::Record {

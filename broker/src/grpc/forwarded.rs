@@ -131,6 +131,7 @@ impl ForwardServer {
                     ..order
                 }),
                 duplicate_if: terms.duplicate_if,
+                pipeline: terms.pipeline,
             };
             let route = ReplyRoute::Stream(replies.clone(), slot);
             self.broker.append(append, route, memory);

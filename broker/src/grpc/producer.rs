@@ -1,7 +1,7 @@
 //! `ProducerService`.
 
 use futures::stream::Empty;
-use headwater_core::replica::{Acks, DuplicateIf, Outcome};
+use headwater_core::replica::{Acks, DuplicateIf, Outcome, PipelinePosition};
 use headwater_proto::v1;
 use headwater_proto::v1::producer_service_server::ProducerService;
 use tonic::{Request, Response, Status, Streaming};
@@ -29,7 +29,10 @@ impl ProducerService for Service {
             let partition = self
                 .broker
                 .way(&principal, Action::Produce, &request.topic, index)?;
-            let batch = self.broker.verify(request.batch)?;
+            let batch = self
+                .broker
+                .validate(self.broker.verify(request.batch)?)
+                .await?;
             let expected_offset = convert::expected_offset(request.expected_offset)?;
             let request = ProduceRequest {
                 partition,
@@ -38,6 +41,7 @@ impl ProducerService for Service {
                 expected_offset,
                 order: None,
                 duplicate_if: DuplicateIf::SameBytes,
+                pipeline: PipelinePosition::Unknown,
             };
             vec![self.broker.produce(request).await]
         };

@@ -9,7 +9,9 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use futures::Stream;
-use headwater_core::replica::{Acks, DuplicateIf, Order, OrderStream, Outcome, Refusal};
+use headwater_core::replica::{
+    Acks, DuplicateIf, Order, OrderStream, Outcome, PipelinePosition, Refusal,
+};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::v1;
@@ -235,6 +237,7 @@ impl Reader {
         let prepared = match (self.partition(&name), expected_offset) {
             (Ok(partition), Ok(expected)) => self
                 .encode(&name.0, batch)
+                .await
                 .map(|(batch, duplicate_if)| (partition, batch, duplicate_if, expected)),
             (Err(error), _) | (_, Err(error)) => Err(error),
         };
@@ -253,6 +256,7 @@ impl Reader {
                     expected_offset,
                     order: Some(order),
                     duplicate_if,
+                    pipeline: PipelinePosition::Unknown,
                 };
                 let route = ReplyRoute::Stream(self.replies.clone(), slot);
                 self.broker.append(request, route, memory);
@@ -339,13 +343,16 @@ impl Reader {
         Ok(partition)
     }
 
-    fn encode(
+    async fn encode(
         &self,
         topic: &str,
         batch: v1::ProduceStreamBatch,
     ) -> Result<(Batch, DuplicateIf), BrokerError> {
         match (batch.batch.is_empty(), batch.records.is_empty()) {
-            (false, true) => Ok((self.broker.verify(batch.batch)?, DuplicateIf::SameBytes)),
+            (false, true) => {
+                let batch = self.broker.verify(batch.batch)?;
+                Ok((self.broker.validate(batch).await?, DuplicateIf::SameBytes))
+            }
             (true, false) => {
                 let producer = convert::producer(batch.producer, batch.base_sequence)?;
                 let records = convert::records(batch.records)?;
@@ -455,6 +462,9 @@ impl Answers {
         let metrics = &self.broker.metrics;
         metrics.observe_produce(batch.records, batch.bytes, produced.result.is_ok());
         if let Err(error) = &produced.result {
+            if let BrokerError::Refused { refusal, .. } = error {
+                self.broker.raise_producer_limit(refusal);
+            }
             metrics.observe_error(error.reason());
         }
         let ack = Some(producer::ack(&produced, hide_offsets));

@@ -206,6 +206,7 @@ impl Subscription {
         if let Ok(Payload::Records(records)) = &mut fetched.result {
             if let Some(end) = cursor.until {
                 records.retain(|stored| stored.offset < end);
+                fetched.next_offset = fetched.next_offset.min(end);
             }
             if let Some(left) = &mut self.records_left {
                 let keep = usize::try_from(*left).unwrap_or(usize::MAX);

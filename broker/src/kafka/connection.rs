@@ -144,7 +144,7 @@ async fn receive(
                     Some(memory) => memory,
                     None => caller.broker.memory.ingest.take(frame_bytes).await,
                 };
-                Box::pin(produce::append(caller, request, memory))
+                Box::pin(produce::append(caller, header.version, request, memory).await)
             }
             request => {
                 // Such answers hold no share of the memory, so they must not pile up before a client that reads none.

@@ -3,7 +3,7 @@
 use headwater_core::group::Refusal;
 use headwater_core::reason::Reason;
 use headwater_kafka::{ErrorCode, Str};
-use headwater_record::RecordError;
+use headwater_record::{Compression, RecordError};
 
 use super::Caller;
 use crate::auth::ResourceKind;
@@ -13,9 +13,8 @@ use crate::metrics::Metrics;
 /// The code that stands for an error.
 pub(super) fn code(error: &BrokerError) -> ErrorCode {
     use ErrorCode as Code;
-    if let BrokerError::Batch(RecordError::Crc { .. }) = error {
-        // Damaged on its way, so it is sent again.
-        return Code::CorruptMessage;
+    if let BrokerError::Batch(error) = error {
+        return of_batch(error);
     }
     if let BrokerError::Group(refusal) = error
         && let Some(code) = of_group(refusal)
@@ -39,9 +38,9 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::OutOfOrderSequence | Reason::SequenceReused | Reason::OrderBroken => {
             Code::OutOfOrderSequenceNumber
         }
-        Reason::UnknownProducer => Code::UnknownProducerId,
         // The one code for "not now" that every producer takes as passing, without looking for another leader.
-        Reason::TooManyProducers
+        Reason::UnknownProducer
+        | Reason::TooManyProducers
         | Reason::TooManyUnacked
         | Reason::CreditExceeded
         | Reason::NotEnoughReplicas
@@ -101,6 +100,29 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::WrongStorage
         | Reason::DiskNotEmpty
         | Reason::WrongCluster => Code::UnknownServerError,
+    }
+}
+
+/// Kafka's codes for malformed batches. Clients retry only `CORRUPT_MESSAGE`.
+fn of_batch(error: &RecordError) -> ErrorCode {
+    match error {
+        RecordError::Crc { .. } => ErrorCode::CorruptMessage,
+        RecordError::Magic { got } if *got > 2 => ErrorCode::CorruptMessage,
+        RecordError::Length { got } if *got < 14 => ErrorCode::CorruptMessage,
+        RecordError::TooLarge { .. } | RecordError::DecodedTooLarge { .. } => {
+            ErrorCode::MessageTooLarge
+        }
+        RecordError::TimestampOverflow { .. } => ErrorCode::InvalidTimestamp,
+        RecordError::Attributes { got } if got & 0b111 > Compression::Zstd as u16 => {
+            ErrorCode::UnknownServerError
+        }
+        RecordError::OffsetDelta { codec, .. } if *codec != Compression::None => {
+            ErrorCode::UnknownServerError
+        }
+        RecordError::Compressed { .. } | RecordError::Length { .. } => {
+            ErrorCode::UnknownServerError
+        }
+        _ => ErrorCode::InvalidRecord,
     }
 }
 

@@ -3,14 +3,15 @@
 //! The replica sees a gap in their sequences if the obstacle has ended in between. librdkafka takes
 //! `OUT_OF_ORDER_SEQUENCE_NUMBER` for a lost batch: it bumps its epoch and resends all unacknowledged batches of all
 //! partitions, which duplicates those that were stored. The connection is the one place that sees every refusal in order,
-//! whichever broker or layer made it.
+//! whichever broker or layer made it. It also tells the leader whether an unknown producer may resume.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 
+use headwater_core::replica::{Pipeline, PipelinePosition};
 use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::produce::PartitionProduceResponse;
-use headwater_record::BatchHeader;
+use headwater_record::{BatchHeader, ProducerIdentity};
 
 use crate::limits::KAFKA_REFUSED_PRODUCERS_MAX;
 
@@ -25,18 +26,35 @@ const RETRYABLE: [ErrorCode; 7] = [
     ErrorCode::CorruptMessage,
 ];
 
-/// The producers of one connection whose last batch for a partition got a retryable refusal.
+/// The producers of one connection that have a batch in flight for a partition, or whose last one got a retryable refusal.
 #[derive(Default)]
 pub(super) struct Pipelines {
     hasher: RandomState,
-    /// The sequence that follows the refused batch. Keys are hashes, because clients choose the length of topic names.
-    next_sequences: HashMap<u64, i32>,
+    /// Keys are hashes, because clients choose the length of topic names.
+    pipelines: HashMap<u64, Pipeline>,
+    /// Number of pipelines whose last batch was refused.
+    rejected: usize,
 }
 
 impl Pipelines {
+    /// Registers a batch. [`Pipelines::complete`] must follow.
+    pub(super) fn begin(
+        &mut self,
+        topic: &str,
+        partition: i32,
+        header: &BatchHeader,
+    ) -> PipelinePosition {
+        let Some(producer) = header.producer else {
+            return PipelinePosition::Unknown;
+        };
+        let key = self.key(topic, partition, producer);
+        let pipeline = self.pipelines.entry(key).or_default();
+        pipeline.begin(producer.base_sequence)
+    }
+
     /// Makes the refusal of a batch retryable if it directly follows a retryably refused one. A batch that skips
     /// sequences, or is resent without its predecessor, still reports the gap. Call it in request order.
-    pub(super) fn amend(
+    pub(super) fn complete(
         &mut self,
         topic: &str,
         header: &BatchHeader,
@@ -45,26 +63,31 @@ impl Pipelines {
         let Some(producer) = header.producer else {
             return;
         };
-        if response.error_code == 0 && self.next_sequences.is_empty() {
-            return;
-        }
-        let key = (topic, response.index, producer.id, producer.epoch);
-        let key = self.hasher.hash_one(key);
-        let follows_refusal = self.next_sequences.remove(&key) == Some(producer.base_sequence);
-        if follows_refusal && response.error_code == i16::from(ErrorCode::OutOfOrderSequenceNumber)
-        {
+        let key = self.key(topic, response.index, producer);
+        let pipeline = self.pipelines.get_mut(&key).expect("the batch has begun");
+        let is_gap = response.error_code == i16::from(ErrorCode::OutOfOrderSequenceNumber);
+        if is_gap && pipeline.follows_rejection(producer.base_sequence) {
             response.error_code = ErrorCode::NotEnoughReplicas.into();
             let message = "the producer's previous batch was refused: send both again";
             response.error_message = Some(message.into());
         }
-        if RETRYABLE.map(i16::from).contains(&response.error_code) {
-            let next = producer.sequence_after(header.record_count);
-            self.next_sequences.insert(key, next);
+        let is_retryable = RETRYABLE.map(i16::from).contains(&response.error_code);
+        self.rejected -= usize::from(pipeline.is_rejected());
+        self.rejected += usize::from(is_retryable);
+        let next_sequence = producer.sequence_after(header.record_count);
+        pipeline.complete(producer.base_sequence, next_sequence, is_retryable);
+        if pipeline.is_idle() {
+            self.pipelines.remove(&key);
         }
     }
 
     /// The connection must close then. Its client resends all unacknowledged batches in order, which needs no state.
     pub(super) fn is_over_limit(&self) -> bool {
-        self.next_sequences.len() > KAFKA_REFUSED_PRODUCERS_MAX
+        self.rejected > KAFKA_REFUSED_PRODUCERS_MAX
+    }
+
+    fn key(&self, topic: &str, partition: i32, producer: ProducerIdentity) -> u64 {
+        let key = (topic, partition, producer.id, producer.epoch);
+        self.hasher.hash_one(key)
     }
 }

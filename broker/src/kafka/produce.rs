@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use futures::future::join_all;
-use headwater_core::replica::{Acks, DuplicateIf, Outcome, Refusal};
+use headwater_core::replica::{Acks, DuplicateIf, Outcome, PipelinePosition, Refusal};
 use headwater_kafka::messages::produce::{
     PartitionProduceData, PartitionProduceResponse, TopicProduceResponse,
 };
@@ -10,7 +10,7 @@ use headwater_kafka::messages::{
     InitProducerIdRequest, InitProducerIdResponse, ProduceRequest, ProduceResponse,
 };
 use headwater_kafka::{ErrorCode, Response, Str};
-use headwater_record::BatchHeader;
+use headwater_record::{BatchHeader, Compression, Offset};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::answer::Reply;
@@ -18,9 +18,11 @@ use super::error::{coordinator_code, told};
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
-use crate::facade::{self, Route};
-use crate::metrics::Metrics;
+use crate::facade::{self, Broker, Route};
 use crate::partition::reply::ReplyRoute;
+
+/// The first version of `Produce` whose clients can read zstd.
+const ZSTD_VERSION: i16 = 7;
 
 /// A batch on its way into a partition.
 struct Appending {
@@ -30,9 +32,10 @@ struct Appending {
     outcome: oneshot::Receiver<Result<Outcome, Refusal>>,
 }
 
-/// Hands all batches on at once, so that those of the next request come behind them. What is returned waits for them.
-pub(super) fn append(
+/// Validates and submits all batches, so that those of the next request follow them. The returned future waits for them.
+pub(super) async fn append(
     caller: &Caller,
+    version: i16,
     request: ProduceRequest,
     mut memory: OwnedSemaphorePermit,
 ) -> impl Future<Output = Reply> + Send + use<> {
@@ -53,36 +56,44 @@ pub(super) fn append(
         // Also of batches that are refused before they are verified.
         let header = |part: &PartitionProduceData| BatchHeader::decode(part.records.as_ref()?).ok();
         let headers: Vec<_> = data.partition_data.iter().map(header).collect();
-        let mut begin = |part: PartitionProduceData| {
-            let begun = match (&acks, &topic) {
-                (Err(code), _) => Err((i16::from(*code), None)),
-                (_, Err(error)) => Err(told(caller, error)),
-                (Ok(acks), Ok(topic)) => caller
-                    .broker
-                    .way_of(&caller.principal, topic, part.index)
-                    .and_then(|partition| {
-                        begin(caller, partition, part.records, *acks, &mut memory)
-                    })
-                    .map_err(|error| told(caller, &error)),
+        let mut parts = Vec::with_capacity(headers.len());
+        for (part, header) in data.partition_data.into_iter().zip(&headers) {
+            let pipeline = header.map_or(PipelinePosition::Unknown, |header| {
+                let mut pipelines = caller.pipelines.lock();
+                pipelines.begin(&data.name, part.index, &header)
+            });
+            let header_error = header.and_then(|header| check_header(&header, version).err());
+            let begun = match (&acks, &topic, header_error) {
+                (Err(code), ..) => Err((i16::from(*code), None)),
+                (_, Err(error), _) => Err(told(caller, error)),
+                (.., Some((code, message))) => Err((code.into(), Some(message.into()))),
+                (Ok(acks), Ok(topic), None) => {
+                    let begun = match caller.broker.way_of(&caller.principal, topic, part.index) {
+                        Ok(route) => {
+                            begin(caller, route, part.records, *acks, pipeline, &mut memory).await
+                        }
+                        Err(error) => Err(error),
+                    };
+                    begun.map_err(|error| told(caller, &error))
+                }
             };
-            (part.index, begun)
-        };
-        let parts: Vec<_> = data.partition_data.into_iter().map(&mut begin).collect();
+            parts.push((part.index, begun));
+        }
         topics.push((data.name, parts, headers));
     }
-    let metrics = caller.broker.metrics.clone();
+    let broker = caller.broker.clone();
     let pipelines = caller.pipelines.clone();
     async move {
         let mut responses = Vec::with_capacity(topics.len());
         for (name, parts, headers) in topics {
             let ended = parts
                 .into_iter()
-                .map(|(index, begun)| end(&metrics, index, begun));
+                .map(|(index, begun)| end(&broker, index, begun));
             let mut partition_responses = join_all(ended).await;
             let mut pipelines = pipelines.lock();
             for (header, response) in headers.iter().zip(&mut partition_responses) {
                 if let Some(header) = header {
-                    pipelines.amend(&name, header, response);
+                    pipelines.complete(&name, header, response);
                 }
             }
             if pipelines.is_over_limit() {
@@ -110,15 +121,31 @@ pub(super) fn append(
     }
 }
 
-/// Verifies a batch and hands it on with its part of the request's memory.
-fn begin(
+/// Rules that only Kafka's protocol has.
+fn check_header(header: &BatchHeader, version: i16) -> Result<(), (ErrorCode, &'static str)> {
+    if header.base_offset != Offset::ZERO {
+        let message = "the base offset of a produced batch must be 0";
+        return Err((ErrorCode::InvalidRecord, message));
+    }
+    if header.compression() == Compression::Zstd && version < ZSTD_VERSION {
+        let message = "zstd needs version 7 of Produce or later";
+        return Err((ErrorCode::UnsupportedCompressionType, message));
+    }
+    Ok(())
+}
+
+/// Validates a batch and submits it with its part of the request's memory.
+async fn begin(
     caller: &Caller,
     partition: Route,
     records: Option<Bytes>,
     acks: Acks,
+    pipeline: PipelinePosition,
     memory: &mut OwnedSemaphorePermit,
 ) -> Result<Appending, BrokerError> {
     let batch = caller.broker.verify(records.unwrap_or_default())?;
+    // In Kafka the topic decides the timestamp type, not the producer.
+    let batch = caller.broker.validate(batch.with_create_time()).await?;
     let (records, bytes) = (batch.header().record_count, batch.bytes().len());
     let held = memory.split(bytes.min(memory.num_permits()));
     let (sender, outcome) = oneshot::channel();
@@ -130,6 +157,7 @@ fn begin(
         order: None,
         // KafkaJS stamps the time again on what it sends again.
         duplicate_if: DuplicateIf::SameSequences,
+        pipeline,
     };
     let held = held.expect("no more is split off than there is");
     caller
@@ -145,7 +173,7 @@ fn begin(
 
 /// Waits for one batch.
 async fn end(
-    metrics: &Metrics,
+    broker: &Broker,
     index: i32,
     begun: Result<Appending, (i16, Option<Str>)>,
 ) -> PartitionProduceResponse {
@@ -162,7 +190,11 @@ async fn end(
     };
     let outcome = appending.outcome.await;
     let outcome = outcome.unwrap_or(Err(Refusal::OutcomeUnknown));
+    let metrics = &broker.metrics;
     metrics.observe_produce(appending.records, appending.bytes, outcome.is_ok());
+    if let Err(refusal) = &outcome {
+        broker.raise_producer_limit(refusal);
+    }
     match outcome {
         Ok(Outcome::Appended { appended, .. }) => PartitionProduceResponse {
             index,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
-use headwater_core::metadata::{Broker, Image, Partition, Topic};
+use headwater_core::metadata::{Broker, Image, KAFKA_LEVEL, Partition, Topic};
 use headwater_core::role::Role;
 use headwater_log::PartitionKey;
 
@@ -47,7 +47,9 @@ impl Changes {
             has_other_peers: peers(before) != peers(after)
                 || before.feature_level() != after.feature_level(),
         };
-        let same_defaults = before.topic_defaults() == after.topic_defaults();
+        // The feature level decides the limit of producers.
+        let same_defaults = before.topic_defaults() == after.topic_defaults()
+            && (before.feature_level() >= KAFKA_LEVEL) == (after.feature_level() >= KAFKA_LEVEL);
         let all_same = same_defaults && !between.has_other_peers;
         for topic in after.all_topics() {
             match before.topic_by_id(topic.id) {

@@ -10,9 +10,10 @@ use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
-use headwater_core::metadata::{Command, EffectiveConfig, Image, Partition, Topic};
+use headwater_core::metadata::{Command, EffectiveConfig, Image, KAFKA_LEVEL, Partition, Topic};
 use headwater_core::replica::{Input, ReplicaConfig};
 use headwater_core::role::Role;
+use headwater_log::limits::{PRODUCERS_KEPT, PRODUCERS_MAX};
 use headwater_log::{LogConfig, LogError, PartitionKey, RecoveryReport, Trash};
 use headwater_record::Offset;
 use tokio::sync::mpsc::WeakUnboundedSender;
@@ -21,9 +22,7 @@ use tokio::sync::{oneshot, watch};
 use super::changes::Changes;
 use super::{Proposal, send};
 use crate::findings::{Finding, FindingReason, Findings, Severity};
-use crate::limits::{
-    INDEX_INTERVAL_BYTES, PRODUCERS_PER_PARTITION_MAX, REPAIR_INTERVAL, TRASH_FILES_PER_STEP,
-};
+use crate::limits::{INDEX_INTERVAL_BYTES, REPAIR_INTERVAL, TRASH_FILES_PER_STEP};
 use crate::metrics::Metrics;
 use crate::partition::message::{Message, Open, Tiered};
 use crate::partition::registry::Registry;
@@ -297,7 +296,11 @@ impl Reconciler {
                 retention_ms,
                 retention_bytes,
                 index_interval_bytes: INDEX_INTERVAL_BYTES,
-                producers_max: PRODUCERS_PER_PARTITION_MAX,
+                // Older followers would evict active producers.
+                producers_max: match self.image.feature_level() >= KAFKA_LEVEL {
+                    true => PRODUCERS_MAX,
+                    false => PRODUCERS_KEPT,
+                },
             },
         }
     }

@@ -105,7 +105,7 @@ impl PartitionHandle {
         acks: Acks,
         bytes: usize,
     ) -> oneshot::Receiver<Result<Outcome, Refusal>> {
-        use headwater_core::replica::{DuplicateIf, Ticket};
+        use headwater_core::replica::{DuplicateIf, PipelinePosition, Ticket};
         use headwater_record::{BatchBuilder, Compression, Record};
 
         let mut builder = BatchBuilder::new(Compression::None);
@@ -122,6 +122,7 @@ impl PartitionHandle {
             expected_offset: None,
             order: None,
             duplicate_if: DuplicateIf::SameBytes,
+            pipeline: PipelinePosition::Unknown,
         };
         let (sender, outcome) = oneshot::channel();
         let reply = ReplyTo::new(ReplyRoute::Call(sender), None);

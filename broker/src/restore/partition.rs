@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::sync::PoisonError;
 
 use futures::{StreamExt as _, stream};
+use headwater_log::limits::PRODUCERS_MAX;
 use headwater_log::{LogSeed, PartitionKey, producers_after};
 use headwater_record::Offset;
 use headwater_tier::bucket::{self, Newest};
@@ -14,7 +15,6 @@ use headwater_tier::{
 use uuid::Uuid;
 
 use super::{Committed, OnProgress, PartitionReport, ProblemReport, Progress};
-use crate::limits::PRODUCERS_PER_PARTITION_MAX;
 
 /// Objects of one partition that are looked at at once.
 const OBJECTS_AT_ONCE: usize = 8;
@@ -235,11 +235,7 @@ async fn producers(
     if snapshot.is_none() && headers.is_empty() {
         return Ok(None);
     }
-    let producers = producers_after(
-        snapshot.as_deref(),
-        headers.into_iter(),
-        PRODUCERS_PER_PARTITION_MAX,
-    );
+    let producers = producers_after(snapshot.as_deref(), headers.into_iter(), PRODUCERS_MAX);
     Ok(Some(producers))
 }
 

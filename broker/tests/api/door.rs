@@ -24,7 +24,7 @@ use super::produce::{stream, streamed};
 use super::*;
 
 /// Three brokers, and topics `t0` to `t2` of one partition, each led by another broker.
-async fn three() -> Vec<Harness> {
+pub(super) async fn three() -> Vec<Harness> {
     let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
     let mut brokers = start(dirs.into()).await;
     let mut leaders = Vec::new();

@@ -80,7 +80,7 @@ async fn a_large_backlog_comes_in_answers_that_every_client_takes() {
 
 #[tokio::test]
 async fn the_exact_records_that_cannot_be_opened_are_named_and_can_be_skipped() {
-    let mut harness = Harness::start().await;
+    let mut harness = Harness::start_with(&[("produce.validate_batches", "false")]).await;
     harness.create("t", 1).await;
     harness.produce("t", 0, &["before"]).await;
     let whole = batch_of(Compression::Gzip, 50, 100);

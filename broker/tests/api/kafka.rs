@@ -1,13 +1,19 @@
 //! Kafka clients, by the crate kafka-protocol: what they store, find and are told, and that no foreign byte harms others.
 
+mod batches;
 mod client;
 mod codes;
 mod configs;
 mod epochs;
 mod frames;
+mod full_fetch;
 mod limits;
+mod next_offset;
 mod pipelined;
+mod producers;
+mod raw;
 mod reported;
+mod times;
 mod topic_settings;
 
 use bytes::Bytes;

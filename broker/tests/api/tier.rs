@@ -38,7 +38,7 @@ const QUICK: [(&str, &str); 3] = [
 ];
 
 /// The tier in the data directory.
-const FS: [(&str, &str); 4] = [("tier.url", "fs:"), QUICK[0], QUICK[1], QUICK[2]];
+pub(super) const FS: [(&str, &str); 4] = [("tier.url", "fs:"), QUICK[0], QUICK[1], QUICK[2]];
 
 /// The smallest segment that a topic may have.
 const SEGMENT_BYTES: i64 = 64 << 10;
@@ -109,7 +109,7 @@ fn borrowed(settings: &[(String, String)]) -> Vec<(&str, &str)> {
         .collect()
 }
 
-fn small_segments() -> v1::TopicConfig {
+pub(super) fn small_segments() -> v1::TopicConfig {
     v1::TopicConfig {
         segment_bytes: Some(SEGMENT_BYTES),
         // Copies go as soon as they may.
@@ -185,7 +185,7 @@ impl Harness {
     }
 
     /// Waits until everything sealed is in the tier, and until nothing but the active segment is left on the disk.
-    async fn settle(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
+    pub(super) async fn settle(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
         self.settle_if(topic, |partition| partition.local_bytes <= SEGMENT_BYTES)
             .await
     }

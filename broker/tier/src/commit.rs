@@ -162,6 +162,7 @@ fn page_ref(entries: &[Entry], number: u64, upload: Uuid, origin: Uuid, frame: &
             .map(|entry| entry.max_timestamp_ms)
             .max()
             .unwrap_or(i64::MIN),
+        has_exact_times: entries.iter().all(|entry| entry.has_exact_times),
         latest_append_ms: latest.and_then(|latest| latest.into_iter().max()),
     }
 }

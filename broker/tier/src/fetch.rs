@@ -1,5 +1,7 @@
 //! Reading: batches out of the tier, as the log would give them.
 
+mod time;
+
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -7,7 +9,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use headwater_log::limits::BATCH_BYTES_MAX;
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Epochs, PartitionKey, ReadSlice};
-use headwater_record::{Batch, BatchHeader, Offset, StoredRecord};
+use headwater_record::{Batch, BatchHeader, Offset};
 
 use crate::error::TierError;
 use crate::limits::{CHUNK_BYTES, CHUNKS_AT_ONCE};
@@ -93,64 +95,6 @@ impl Tier {
         };
         if let Err(error) = ahead.await {
             tracing::debug!(%error, "nothing was read ahead");
-        }
-    }
-
-    /// First record at or behind `from` with a timestamp of at least `timestamp_ms`: its offset and its timestamp.
-    /// Opens only objects and batches that may hold it, each batch within `decoded_bytes_max`, and one at a time over all
-    /// searches; what is damaged is passed over.
-    pub async fn find_time(
-        &self,
-        key: PartitionKey,
-        number: u64,
-        from: Offset,
-        timestamp_ms: i64,
-        decoded_bytes_max: usize,
-    ) -> Result<Option<(Offset, i64)>, TierError> {
-        let manifest = self.manifest(key, number).await?;
-        let from = from.max(manifest.start);
-        for page in &manifest.pages {
-            if page.end <= from || page.max_timestamp_ms < timestamp_ms {
-                continue;
-            }
-            let entries = self.page(key, page).await?;
-            for entry in entries.iter() {
-                let found = self.find_in(&manifest, *entry, from, timestamp_ms, decoded_bytes_max);
-                if let Some(found) = found.await? {
-                    return Ok(Some(found));
-                }
-            }
-        }
-        for entry in &manifest.entries {
-            let found = self.find_in(&manifest, *entry, from, timestamp_ms, decoded_bytes_max);
-            if let Some(found) = found.await? {
-                return Ok(Some(found));
-            }
-        }
-        Ok(None)
-    }
-
-    async fn find_in(
-        &self,
-        manifest: &Manifest,
-        entry: Entry,
-        from: Offset,
-        timestamp_ms: i64,
-        decoded_bytes_max: usize,
-    ) -> Result<Option<(Offset, i64)>, TierError> {
-        if entry.end <= from || entry.max_timestamp_ms < timestamp_ms {
-            return Ok(None);
-        }
-        let object = self.object(manifest, entry).await;
-        let found = object
-            .find_time(from, timestamp_ms, decoded_bytes_max)
-            .await;
-        match found {
-            Err(TierError::DataLoss { range, object, .. }) => {
-                tracing::warn!(?range, object, "a search by time passed over what is lost");
-                Ok(None)
-            }
-            found => found,
         }
     }
 
@@ -311,51 +255,6 @@ impl Object<'_> {
         })
     }
 
-    async fn find_time(
-        &self,
-        from: Offset,
-        timestamp_ms: i64,
-        decoded_bytes_max: usize,
-    ) -> Result<Option<(Offset, i64)>, TierError> {
-        let by_time = self
-            .footer
-            .as_ref()
-            .map(|footer| footer.locate_time(timestamp_ms));
-        let by_offset = self.locate(from).0;
-        let mut place = by_time.unwrap_or(IndexPlace::FIRST);
-        if by_offset.position > place.position {
-            place = by_offset;
-        }
-        let mut at = self
-            .entry
-            .base_offset
-            .plus(u64::from(place.relative_offset));
-        while at < self.entry.end {
-            let limit = self.entry.end;
-            let slice = self.read(at, limit, CHUNK_BYTES as usize, true).await?;
-            let mut rest = slice.bytes;
-            while let Some(batch) = self.batch(&rest, at) {
-                let header = batch.header();
-                let may_hold = header.max_timestamp_ms >= timestamp_ms
-                    && header.end_offset() > from
-                    && !header.is_control();
-                if may_hold {
-                    let _turn = self.tier.opening().lock().await;
-                    let found = find_in_batch(&batch, from, timestamp_ms, decoded_bytes_max);
-                    if found.is_some() {
-                        return Ok(found);
-                    }
-                }
-                at = header.end_offset();
-                rest = rest.slice(header.size_bytes..);
-            }
-            if at != slice.next_offset {
-                return Err(self.loss(at..limit, "does not verify"));
-            }
-        }
-        Ok(None)
-    }
-
     /// The header at the beginning of `bytes`, if it is that of the batch at `offset`.
     fn header(&self, bytes: &[u8], offset: Offset) -> Option<BatchHeader> {
         let header = BatchHeader::decode(bytes).ok()?;
@@ -450,21 +349,4 @@ impl Object<'_> {
             detail: detail.to_owned(),
         }
     }
-}
-
-/// The first record of a batch at or behind `from` with a timestamp of at least `timestamp_ms`. Nothing is found in a
-/// batch that cannot be opened.
-fn find_in_batch(
-    batch: &Batch,
-    from: Offset,
-    timestamp_ms: i64,
-    decoded_bytes_max: usize,
-) -> Option<(Offset, i64)> {
-    let records = batch.iter_records(decoded_bytes_max).ok()?;
-    // What cannot be read, and what comes behind it, is passed over.
-    let mut readable = records.map_while(Result::ok);
-    let fits =
-        |stored: &StoredRecord| stored.record.timestamp_ms >= timestamp_ms && stored.offset >= from;
-    let found = readable.find(fits)?;
-    Some((found.offset, found.record.timestamp_ms))
 }

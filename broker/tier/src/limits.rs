@@ -72,3 +72,13 @@ pub const HOLD_LOOK_INTERVAL_MS: u64 = 60_000;
 
 /// Shortest grace: longer than any fetch may hold a head.
 pub const GRACE_MS_MIN: u64 = 60_000;
+
+/// A record in an object of an older release, in a batch with an unset maximum timestamp, is assumed to be at most this far
+/// ahead of its append time. A time lookup reads this much more data.
+pub const UNSET_AHEAD_MS_MAX: i64 = 60_000;
+
+/// Bytes that a time lookup reads at one position of such an object before it concludes that no maximum is unset.
+pub const UNSET_PROBE_BYTES: u64 = 2 * CHUNK_BYTES;
+
+/// Such probes per lookup, so that a lookup over many objects ends within its deadline.
+pub const UNSET_PROBES_MAX: u32 = 16;

@@ -50,6 +50,8 @@ pub struct Entry {
     pub crc: u32,
     /// Largest timestamp of its records.
     pub max_timestamp_ms: i64,
+    /// The maximum includes batches whose own maximum is unset. Older releases ignored them.
+    pub has_exact_times: bool,
     /// A time that none of its records was appended after.
     pub latest_append_ms: Option<i64>,
 }
@@ -101,6 +103,8 @@ pub struct PageRef {
     pub crc: u32,
     /// Largest timestamp of all records.
     pub max_timestamp_ms: i64,
+    /// The maximum includes batches whose own maximum is unset. Older releases ignored them.
+    pub has_exact_times: bool,
     /// A time that none of the records was appended after.
     pub latest_append_ms: Option<i64>,
 }

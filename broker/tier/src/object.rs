@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use headwater_log::{Epochs, PartitionKey};
-use headwater_record::{BatchHeader, LeaderEpoch, Offset};
+use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset};
 use uuid::Uuid;
 
 use crate::limits::INDEX_INTERVAL_BYTES;
@@ -205,8 +205,21 @@ impl Indexer {
         }
     }
 
-    /// The next batch.
-    pub(crate) fn note(&mut self, header: &BatchHeader) {
+    /// The next batches, which are whole and verified.
+    pub(crate) fn note_all(&mut self, batches: &Bytes) {
+        let mut rest = batches.clone();
+        for header in headwater_record::headers(batches) {
+            let bytes = rest.split_to(header.size_bytes.min(rest.len()));
+            let max_ms = match header.has_unset_max_timestamp() {
+                true => Batch::verify(bytes, header.size_bytes)
+                    .map_or(header.base_timestamp_ms, |batch| batch.max_timestamp_ms()),
+                false => header.max_timestamp_ms,
+            };
+            self.note(&header, max_ms);
+        }
+    }
+
+    fn note(&mut self, header: &BatchHeader, max_timestamp_ms: i64) {
         if self.position >= self.last_place + INDEX_INTERVAL_BYTES {
             let relative = header.base_offset.since(self.base_offset);
             // Both fit: a segment is bounded so that they do.
@@ -217,7 +230,7 @@ impl Indexer {
             });
             self.last_place = self.position;
         }
-        self.max_timestamp_ms = self.max_timestamp_ms.max(header.max_timestamp_ms);
+        self.max_timestamp_ms = self.max_timestamp_ms.max(max_timestamp_ms);
         self.position += header.size_bytes as u64;
     }
 

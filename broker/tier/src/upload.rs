@@ -93,7 +93,7 @@ impl Tier {
                     return Err(error.into());
                 }
             };
-            headwater_record::headers(&slice.bytes).for_each(|header| indexer.note(&header));
+            indexer.note_all(&slice.bytes);
             crc.update(&slice.bytes);
             segment_bytes += slice.bytes.len() as u64;
             at = slice.next_offset;
@@ -140,6 +140,7 @@ impl Tier {
             footer_bytes: trailer.footer_bytes,
             crc,
             max_timestamp_ms,
+            has_exact_times: true,
             latest_append_ms: footer.latest_append_ms,
         };
         let verified = self.verify_object(job.key, &entry).await;

@@ -63,6 +63,8 @@ pub(crate) struct PageRef {
     pub(crate) max_timestamp_ms: i64,
     #[prost(sint64, optional, tag = "11")]
     pub(crate) latest_append_ms: Option<i64>,
+    #[prost(bool, tag = "12")]
+    pub(crate) has_exact_times: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -96,6 +98,8 @@ pub(crate) struct Entry {
     pub(crate) max_timestamp_ms: i64,
     #[prost(sint64, optional, tag = "11")]
     pub(crate) latest_append_ms: Option<i64>,
+    #[prost(bool, tag = "12")]
+    pub(crate) has_exact_times: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

@@ -1,7 +1,7 @@
 //! The codecs: each compresses a whole buffer and decompresses within a bound.
 
 use std::fmt;
-use std::io::{self, Read, Write};
+use std::io::{self, BufRead, BufReader, Read, Write};
 
 use bytes::Bytes;
 use flate2::read::MultiGzDecoder;
@@ -9,7 +9,9 @@ use flate2::write::GzEncoder;
 use lz4_flex::frame::{BlockMode, BlockSize, FrameDecoder, FrameEncoder, FrameInfo};
 use zstd::zstd_safe::{self, DCtx, zstd_sys::ZSTD_ErrorCode};
 
-use crate::limits::{FIRST_OUTPUT_BYTES_MIN, FIRST_OUTPUT_RATIO, ZSTD_LIKELY_RATIO_MAX};
+use crate::limits::{
+    FIRST_OUTPUT_BYTES_MIN, FIRST_OUTPUT_RATIO, ZSTD_LIKELY_RATIO_MAX, ZSTD_WINDOW_LOG_MAX,
+};
 use crate::{RecordError, snappy};
 
 /// How the records of a batch are compressed. The numbers are Kafka's and frozen.
@@ -33,6 +35,11 @@ const ZSTD_LEVEL: i32 = 3;
 
 /// The first four bytes of an LZ4 frame. Legacy and skippable frames start otherwise.
 const LZ4_MAGIC: [u8; 4] = 0x184D_2204_u32.to_le_bytes();
+
+const ZSTD_MAGIC: [u8; 4] = 0xFD2F_B528_u32.to_le_bytes();
+
+/// Output that a streaming decompressor produces per call.
+const STREAM_BUFFER_BYTES: usize = 64 * 1024;
 
 impl Compression {
     /// The codec in the low three attribute bits, if they name one.
@@ -82,6 +89,44 @@ impl Compression {
             .ok_or(RecordError::DecodedTooLarge { max })
     }
 
+    /// The decompressed bytes as a stream, for a frame that passed [`Compression::check_frame`].
+    pub(crate) fn stream(
+        self,
+        packed: &[u8],
+        window_bytes_max: usize,
+    ) -> Result<Box<dyn BufRead + '_>, RecordError> {
+        let damaged = |error: io::Error| self.damaged(&error.to_string());
+        Ok(match self {
+            Compression::None => Box::new(packed),
+            Compression::Gzip => {
+                let decoder = MultiGzDecoder::new(packed);
+                Box::new(BufReader::with_capacity(STREAM_BUFFER_BYTES, decoder))
+            }
+            Compression::Snappy => {
+                let decoder = snappy::stream(packed, window_bytes_max)?;
+                Box::new(BufReader::with_capacity(STREAM_BUFFER_BYTES, decoder))
+            }
+            Compression::Lz4 => Box::new(FrameDecoder::new(packed)),
+            Compression::Zstd => {
+                let mut decoder = zstd::Decoder::with_buffer(packed).map_err(damaged)?;
+                let window_log = window_bytes_max.max(1).ilog2().min(ZSTD_WINDOW_LOG_MAX);
+                decoder.window_log_max(window_log).map_err(damaged)?;
+                Box::new(BufReader::with_capacity(STREAM_BUFFER_BYTES, decoder))
+            }
+        })
+    }
+
+    /// Rejects frames that our decoders read but Kafka's Java consumer does not.
+    pub(crate) fn check_frame(self, packed: &[u8]) -> Result<(), RecordError> {
+        let checked = match self {
+            Compression::Snappy if packed.is_empty() => Err("it is empty"),
+            Compression::None | Compression::Gzip | Compression::Snappy => Ok(()),
+            Compression::Lz4 => check_lz4_frame(packed),
+            Compression::Zstd => check_zstd_window(packed),
+        };
+        checked.map_err(|reason| self.damaged(reason))
+    }
+
     /// Reads to the end; `None` if that is more than `max` bytes.
     fn read_bounded(
         self,
@@ -126,6 +171,47 @@ impl fmt::Display for Compression {
             Compression::Lz4 => "lz4",
             Compression::Zstd => "zstd",
         })
+    }
+}
+
+/// The frame must have independent blocks and an end mark.
+fn check_lz4_frame(packed: &[u8]) -> Result<(), &'static str> {
+    const CONTENT_CHECKSUM: u8 = 1 << 2;
+    const CONTENT_SIZE: u8 = 1 << 3;
+    const BLOCK_CHECKSUMS: u8 = 1 << 4;
+    const INDEPENDENT_BLOCKS: u8 = 1 << 5;
+    const UNCOMPRESSED_BLOCK: u32 = 1 << 31;
+    const TRUNCATED: &str = "the frame is truncated";
+    let Some([flags, _block_size, rest @ ..]) = packed.strip_prefix(&LZ4_MAGIC) else {
+        return Err("not an LZ4 frame");
+    };
+    if flags & INDEPENDENT_BLOCKS == 0 {
+        return Err("blocks are linked; Kafka's consumers need independent blocks");
+    }
+    let bytes_if = |flag: u8, bytes: usize| if flags & flag == 0 { 0 } else { bytes };
+    // The descriptor ends with a checksum of one byte.
+    let mut rest = rest.get(bytes_if(CONTENT_SIZE, 8) + 1..).ok_or(TRUNCATED)?;
+    loop {
+        let (size, after) = rest.split_first_chunk().ok_or(TRUNCATED)?;
+        let size = (u32::from_le_bytes(*size) & !UNCOMPRESSED_BLOCK) as usize;
+        if size == 0 {
+            let checksum = after.get(..bytes_if(CONTENT_CHECKSUM, 4));
+            return checksum.map(drop).ok_or(TRUNCATED);
+        }
+        let next = size + bytes_if(BLOCK_CHECKSUMS, 4);
+        rest = after.get(next..).ok_or(TRUNCATED)?;
+    }
+}
+
+fn check_zstd_window(packed: &[u8]) -> Result<(), &'static str> {
+    const SINGLE_SEGMENT: u8 = 1 << 5;
+    /// The window descriptor has the exponent, less 10, above three bits of mantissa.
+    const WINDOW_MAX: u8 = (ZSTD_WINDOW_LOG_MAX as u8 - 10) << 3;
+    match packed.strip_prefix(&ZSTD_MAGIC) {
+        Some([flags, window, ..]) if flags & SINGLE_SEGMENT == 0 && *window > WINDOW_MAX => {
+            Err("the window exceeds 128 MiB, the limit of Kafka's consumers")
+        }
+        _ => Ok(()),
     }
 }
 

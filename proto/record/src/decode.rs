@@ -249,9 +249,9 @@ impl Body<'_> {
         let mut headers = Vec::with_capacity(count);
         for _ in 0..count {
             let name = take_sized(&mut self.rest)?.ok_or("a header name is null")?;
-            let name = std::str::from_utf8(name).map_err(|_| "a header name is not UTF-8")?;
             headers.push(Header {
-                name: name.to_owned(),
+                // Kafka stores any bytes as a name, and its consumer replaces invalid ones.
+                name: String::from_utf8_lossy(name).into_owned(),
                 value: self.take_bytes()?,
             });
         }

@@ -104,6 +104,22 @@ pub enum RecordError {
         /// What is wrong with it.
         what: &'static str,
     },
+    /// The offsets of the records are not consecutive.
+    #[error("record {index} of the batch has the offset delta {got}, expected {index}")]
+    OffsetDelta {
+        /// Index of the record in the batch.
+        index: u32,
+        /// Its offset delta.
+        got: i32,
+        /// Codec of the batch.
+        codec: Compression,
+    },
+    /// The base timestamp plus a record's delta exceeds 64 bits.
+    #[error("the timestamp of record {index} of the batch exceeds 64 bits")]
+    TimestampOverflow {
+        /// Index of the record in the batch.
+        index: u32,
+    },
     /// Bytes are left behind the last record.
     #[error("{extra} bytes follow the last record of the batch")]
     TrailingRecords {

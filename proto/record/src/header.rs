@@ -13,7 +13,7 @@ const LENGTH_EXCLUDES_BYTES: usize = 12;
 pub(crate) const CRC_COVERS_FROM: usize = 21;
 
 const CODEC_MASK: u16 = 0b0000_0111;
-const APPEND_TIME: u16 = 1 << 3;
+pub(crate) const APPEND_TIME: u16 = 1 << 3;
 const TRANSACTIONAL: u16 = 1 << 4;
 const CONTROL: u16 = 1 << 5;
 const KNOWN_MASK: u16 = CODEC_MASK | APPEND_TIME | TRANSACTIONAL | CONTROL;

@@ -1,8 +1,8 @@
 //! Record batches: Kafka's RecordBatch v2, byte for byte, on the wire, in memory and on disk.
 //!
 //! `docs/format/record-batch.md` draws the bytes. A producer fills a [`BatchBuilder`]; a broker
-//! [verifies](Batch::verify) what arrives and [stamps](Batch::stamp) offset and leader epoch without
-//! touching the rest; a consumer walks [`batches`] and reads their [records](Batch::records). Foreign
+//! [verifies](Batch::verify) and [validates](Batch::validate) what arrives and [stamps](Batch::stamp) offset and
+//! leader epoch without touching the records; a consumer walks [`batches`] and reads their [records](Batch::records). Foreign
 //! bytes never panic and never take more memory than [`limits`] says.
 
 mod compress;
@@ -14,7 +14,10 @@ pub mod limits;
 mod offset;
 mod partitioner;
 mod record;
+mod scan;
 mod snappy;
+mod time;
+mod validate;
 mod varint;
 
 pub use compress::Compression;
@@ -25,6 +28,7 @@ pub use header::{BatchHeader, ProducerIdentity};
 pub use offset::{LeaderEpoch, Offset};
 pub use partitioner::partition_for_key;
 pub use record::{Header, Record, StoredRecord};
+pub use validate::{Decoding, Validated};
 
 #[cfg(test)]
 mod tests;

@@ -11,8 +11,10 @@
 //! - [`Batch::records`](crate::Batch::records) holds in addition the structs of all records: at most
 //!   [`STRUCT_BYTES_PER_DECODED_BYTE`] x the decoded bytes, which only records made of nothing but
 //!   empty headers reach. Keys and values are slices of the decoded bytes, not copies.
+//! - [`Batch::validate`](crate::Batch::validate) needs what `iter_records` does, or, streamed, the
+//!   window and [`CODEC_BYTES_MAX`]. A correction copies the batch.
 //!
-//! `tests/allocation.rs` measures all three with a counting allocator.
+//! `tests/allocation.rs` measures the first three with a counting allocator.
 
 /// Largest batch: its length field is a signed 32-bit number that leaves out the first 12 bytes.
 pub const BATCH_BYTES_MAX: usize = i32::MAX as usize;
@@ -47,3 +49,10 @@ pub(crate) const FIRST_OUTPUT_BYTES_MIN: usize = 4 * 1024;
 /// Most output per byte of a snappy block: a 3-byte copy makes up to 64 bytes. A block that claims
 /// more lies, so a claim reserves no more than this.
 pub(crate) const SNAPPY_RATIO_MAX: usize = 22;
+
+/// Largest zstd window, as a power of two. Kafka's consumers reject larger ones.
+pub const ZSTD_WINDOW_LOG_MAX: u32 = 27;
+
+/// Decompressed bytes that are read to index a batch with an unset maximum timestamp. Batches of such producers hold 1 MB
+/// by default.
+pub(crate) const UNSET_DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;

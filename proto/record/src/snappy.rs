@@ -52,6 +52,39 @@ pub(crate) fn decompress(packed: &[u8], max: usize) -> Result<Option<Vec<u8>>, R
     Ok(Some(out))
 }
 
+/// The plain bytes as a stream that holds one block at a time.
+pub(crate) fn stream(packed: &[u8], block_bytes_max: usize) -> Result<impl io::Read, RecordError> {
+    for block in blocks(packed) {
+        if plain_size(block?)? > block_bytes_max {
+            let max = block_bytes_max;
+            return Err(RecordError::DecodedTooLarge { max });
+        }
+    }
+    Ok(Stream {
+        blocks: blocks(packed),
+        plain: io::Cursor::default(),
+    })
+}
+
+struct Stream<B> {
+    blocks: B,
+    plain: io::Cursor<Vec<u8>>,
+}
+
+impl<'a, B: Iterator<Item = Result<&'a [u8], RecordError>>> io::Read for Stream<B> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        while self.plain.position() == self.plain.get_ref().len() as u64 {
+            self.plain = io::Cursor::default();
+            let Some(block) = self.blocks.next() else {
+                return Ok(0);
+            };
+            let block = block.map_err(io::Error::other)?;
+            self.plain = io::Cursor::new(snap::raw::Decoder::new().decompress_vec(block)?);
+        }
+        self.plain.read(out)
+    }
+}
+
 /// What a block claims to make, if its bytes can make that much at all.
 fn plain_size(block: &[u8]) -> Result<usize, RecordError> {
     let size = snap::raw::decompress_len(block).map_err(|error| damaged(&error.to_string()))?;

@@ -21,19 +21,24 @@ pub(crate) fn put(out: &mut impl BufMut, value: i64) {
 /// Reads a value from the front of `bytes` and moves them on; `None` if it is cut or does not fit
 /// 64 bits.
 pub(crate) fn take_i64(bytes: &mut &[u8]) -> Option<i64> {
+    read_i64(|| bytes.split_off_first().copied().ok_or(())).ok()?
+}
+
+/// Reads a value byte by byte; `None` if it does not fit 64 bits.
+#[inline]
+pub(crate) fn read_i64<E>(mut next: impl FnMut() -> Result<u8, E>) -> Result<Option<i64>, E> {
     let mut zigzag: u64 = 0;
     for shift in (0..64).step_by(7) {
-        let (&byte, rest) = bytes.split_first()?;
-        *bytes = rest;
+        let byte = next()?;
         if shift == 63 && byte > 1 {
-            return None;
+            break;
         }
         zigzag |= u64::from(byte & 0x7f) << shift;
         if byte < 0x80 {
-            return Some((zigzag >> 1) as i64 ^ -((zigzag & 1) as i64));
+            return Ok(Some((zigzag >> 1) as i64 ^ -((zigzag & 1) as i64)));
         }
     }
-    None
+    Ok(None)
 }
 
 /// As [`take_i64`]; `None` also if the value does not fit 32 bits.

@@ -9,5 +9,6 @@ pub const BUGS: &[(&str, Bug)] = &[
     ("joins-behind", Bug::JoinsBehind),
     ("session-ignored", Bug::SessionIgnored),
     ("serves-at-once", Bug::ServesAtOnce),
+    ("resumes-behind", Bug::ResumesBehind),
     ("vote-unwritten", Bug::VoteUnwritten),
 ];

@@ -159,6 +159,13 @@ impl Check {
         committed.is_confirmed(by, epoch, produce, offset);
     }
 
+    /// A Kafka producer sends its oldest unacknowledged batch.
+    pub(super) fn may_resume(&mut self, key: PartitionKey, batch: &Batch) {
+        let producer = batch.header().producer;
+        let start = producer.map(|producer| (producer.id, producer.base_sequence));
+        self.committed(key).resume_points.extend(start);
+    }
+
     /// A producer has heard that.
     pub(super) fn heard(&mut self, produce: &Produce, offset: Offset) {
         self.counts.acked_records += u64::from(produce.batch.header().record_count);

@@ -7,6 +7,7 @@ use headwater_core::ids::{BrokerEpoch, BrokerId, TopicId};
 use headwater_core::metadata::{Condition, EffectiveConfig, Image, Topic};
 use headwater_core::replica::{Input, Replica, ReplicaConfig, Ticket};
 use headwater_core::role::Role;
+use headwater_log::limits::PRODUCERS_MAX;
 use headwater_log::{
     Disk, FileCache, Journal, JournalLimits, Log, LogConfig, LogEnv, MarkStore, PartitionKey,
     TopicFate, Trash,
@@ -74,7 +75,7 @@ fn replica_config(image: &Image, topic: &Topic) -> ReplicaConfig {
             retention_ms: None,
             retention_bytes: None,
             index_interval_bytes: 512,
-            producers_max: 1_000,
+            producers_max: PRODUCERS_MAX,
         },
     }
 }

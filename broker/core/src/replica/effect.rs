@@ -4,9 +4,9 @@ use headwater_log::{Appended, EpochJob, LogError, Now, StartJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 use serde::{Deserialize, Serialize};
 
-use super::ReplicaConfig;
 use super::fetch::{Diverged, Fetch, Records};
 use super::tier::UncleanElection;
+use super::{PipelinePosition, ReplicaConfig};
 use crate::ids::{BrokerId, Peer};
 
 /// Names a request that waits for an answer. The driver makes them; a replica only returns them.
@@ -71,6 +71,8 @@ pub struct Append {
     pub order: Option<Order>,
     /// How a retry of an idempotent producer is known.
     pub duplicate_if: DuplicateIf,
+    /// Decides whether an unknown producer may resume with this batch.
+    pub pipeline: PipelinePosition,
 }
 
 /// What a replica is told.

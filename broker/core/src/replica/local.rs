@@ -175,6 +175,7 @@ impl LocalLog {
 
     /// Time has passed: roll, background sync, retention of local copies.
     pub(super) fn tick(&mut self, context: &TurnContext, outputs: &mut Vec<Output>) {
+        self.log.expire_producers(context.now);
         match self.log.roll_if_due(context.now) {
             Err(error) if !error.is_full() => return self.storage_failed(error, outputs),
             // On a full disk it rolls later; retention is what makes room.

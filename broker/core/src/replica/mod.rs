@@ -27,6 +27,7 @@ mod fetch;
 mod follower;
 mod leader;
 mod local;
+mod pipeline;
 mod refusal;
 #[cfg(test)]
 mod tests;
@@ -47,6 +48,7 @@ use self::follower::Follower;
 use self::leader::Leader;
 pub use self::leader::Unverified;
 use self::local::LocalLog;
+pub use self::pipeline::{Pipeline, PipelinePosition};
 pub use self::tier::{TierView, UncleanElection};
 use crate::ids::BrokerId;
 pub use crate::ids::Peer;

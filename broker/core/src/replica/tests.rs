@@ -153,6 +153,7 @@ impl Bench {
             expected_offset: None,
             order: None,
             duplicate_if: DuplicateIf::SameBytes,
+            pipeline: PipelinePosition::Unknown,
         }
     }
 }

@@ -12,7 +12,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 const OFFSET_MAGIC: [u8; 4] = *b"HWIX";
-const TIME_MAGIC: [u8; 4] = *b"HWTX";
+const TIME_MAGIC: [u8; 4] = *b"HWT2";
+/// The same layout, with timestamps that ignore batches with an unset maximum.
+const LEGACY_TIME_MAGIC: [u8; 4] = *b"HWTX";
 /// Frame (16) and its payload: base offset, end offset, segment bytes, largest timestamp, entries.
 const HEAD_BYTES: usize = 16 + 8 + 8 + 8 + 8 + 4;
 
@@ -66,7 +68,10 @@ pub(crate) fn write(
         entries: index.entries.len() as u32,
     };
     let mut offsets = head.encode(OFFSET_MAGIC);
-    let mut times = head.encode(TIME_MAGIC);
+    let mut times = head.encode(match index.has_legacy_times {
+        true => LEGACY_TIME_MAGIC,
+        false => TIME_MAGIC,
+    });
     for entry in &index.entries {
         let relative_offset = entry.relative_offset;
         OffsetEntry {
@@ -216,13 +221,21 @@ pub(crate) fn load(
     let Some(offsets) = IndexFile::offsets(env, key, base, end, segment_bytes)? else {
         return Ok(None);
     };
-    let Some(times) = IndexFile::times(env, key, base, end, segment_bytes)? else {
+    let mut times = IndexFile::times(env, key, base, end, segment_bytes)?;
+    // An append must not wait for a scan of the segment. The first time lookup corrects the timestamps.
+    let has_legacy_times = times.is_none();
+    if has_legacy_times {
+        let path = files::at_offset(key, base, TIME_INDEX);
+        times = IndexFile::open(env, path, LEGACY_TIME_MAGIC, base, end, segment_bytes)?;
+    }
+    let Some(times) = times else {
         return Ok(None);
     };
     if times.head != offsets.head {
         return Ok(None);
     }
     let mut index = SegmentIndex::new(interval_bytes);
+    index.has_legacy_times = has_legacy_times;
     index.max_timestamp_ms = offsets.head.max_timestamp_ms;
     for at in 0..offsets.head.entries {
         let (Some(offset), Some(time)) = (offsets.offset_entry(at)?, times.time_entry(at)?) else {

@@ -9,7 +9,6 @@ pub(crate) use offset::OffsetEntry;
 pub(crate) use time::TimeEntry;
 
 use crate::limits::INDEX_ENTRIES_MAX;
-use headwater_record::BatchHeader;
 
 /// A place to start scanning at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +34,8 @@ pub(crate) struct SegmentIndex {
     pub(crate) entries: Vec<Entry>,
     /// Largest timestamp of all records.
     pub(crate) max_timestamp_ms: i64,
+    /// Loaded from files of an older release, whose timestamps ignore batches with an unset maximum.
+    pub(crate) has_legacy_times: bool,
     /// Least distance of entries, in bytes of the segment.
     interval_bytes: u64,
 }
@@ -44,12 +45,13 @@ impl SegmentIndex {
         SegmentIndex {
             entries: Vec::new(),
             max_timestamp_ms: i64::MIN,
+            has_legacy_times: false,
             interval_bytes: u64::from(interval_bytes),
         }
     }
 
     /// Notes a batch written at `position`. Positions and offsets of a segment fit their entries: it rolls before.
-    pub(crate) fn note(&mut self, relative_offset: u64, position: u64, header: &BatchHeader) {
+    pub(crate) fn note(&mut self, relative_offset: u64, position: u64, max_timestamp_ms: i64) {
         let last = self.entries.last().copied().unwrap_or(Entry::FIRST);
         if position.saturating_sub(u64::from(last.position)) >= self.interval_bytes && position > 0
         {
@@ -59,7 +61,21 @@ impl SegmentIndex {
                 max_before_ms: self.max_timestamp_ms,
             });
         }
-        self.max_timestamp_ms = self.max_timestamp_ms.max(header.max_timestamp_ms);
+        self.max_timestamp_ms = self.max_timestamp_ms.max(max_timestamp_ms);
+    }
+
+    /// Raises legacy timestamps to those of a scan. Batches that were appended after the scan began are noted correctly.
+    pub(crate) fn correct_times(&mut self, scanned: &SegmentIndex) {
+        for entry in &mut self.entries {
+            let at = scanned
+                .entries
+                .partition_point(|scanned| scanned.position < entry.position);
+            let next = scanned.entries.get(at);
+            let bound_ms = next.map_or(scanned.max_timestamp_ms, |next| next.max_before_ms);
+            entry.max_before_ms = entry.max_before_ms.max(bound_ms);
+        }
+        self.max_timestamp_ms = self.max_timestamp_ms.max(scanned.max_timestamp_ms);
+        self.has_legacy_times = false;
     }
 
     fn push(&mut self, entry: Entry) {

@@ -1,26 +1,10 @@
 use super::*;
-use headwater_record::{LeaderEpoch, Offset};
-
-fn header(base_offset: u64, max_timestamp_ms: i64) -> BatchHeader {
-    BatchHeader {
-        base_offset: Offset::new(base_offset),
-        size_bytes: 100,
-        leader_epoch: LeaderEpoch(1),
-        crc: 0,
-        attributes: 0,
-        last_offset_delta: 0,
-        base_timestamp_ms: max_timestamp_ms,
-        max_timestamp_ms,
-        producer: None,
-        record_count: 1,
-    }
-}
 
 /// Batches of 100 bytes and one record, with timestamps that go up and down.
 fn index(batches: u64, interval_bytes: u32) -> SegmentIndex {
     let mut index = SegmentIndex::new(interval_bytes);
     for n in 0..batches {
-        index.note(n, n * 100, &header(n, timestamp(n)));
+        index.note(n, n * 100, timestamp(n));
     }
     index
 }

@@ -312,7 +312,7 @@ impl<'a> Recovery<'a> {
                         self.above = Some((at, position, offset));
                     }
                     self.report.scanned_bytes += header.size_bytes as u64;
-                    index.note(offset.since(base), position, header);
+                    index.note(offset.since(base), position, batch.max_timestamp_ms());
                     self.note_epoch(header.leader_epoch, offset);
                     let append_time_ms = self.append_times.floor_ms(offset);
                     let producers_max = opening.config.producers_max;

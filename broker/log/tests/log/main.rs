@@ -14,3 +14,4 @@ mod producers;
 mod retention;
 mod sealed;
 mod seed;
+mod unset_times;

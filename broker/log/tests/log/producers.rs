@@ -1,9 +1,10 @@
 //! Retries, fences and forgetting: what the producer state says of a batch.
 
 use crate::common::{Bench, NOW, batch, batch_of, config};
+use headwater_log::limits::{PRODUCERS_KEPT, PRODUCERS_MAX};
 use headwater_log::sim::Survival;
-use headwater_log::{Log, Now, ProducerCheck};
-use headwater_record::{Batch, LeaderEpoch, Offset, ProducerIdentity};
+use headwater_log::{Log, LogConfig, Now, ProducerCheck, producers_after};
+use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity};
 use std::path::PathBuf;
 
 const MINUTE_MS: i64 = 60_000;
@@ -236,4 +237,62 @@ fn a_copy_knows_the_producers_of_records_that_it_never_gets() {
             assert_eq!(knows(&log), log.end() == start, "image {at}, seed {seed}");
         }
     }
+}
+
+#[test]
+fn idle_producers_beyond_the_kept_ones_are_freed() {
+    const PRODUCERS: i64 = 2 * PRODUCERS_KEPT as i64;
+    let bench = Bench::new();
+    let mut log = bench.open(LogConfig {
+        producers_max: PRODUCERS_MAX,
+        segment_bytes: 1 << 20,
+        ..config()
+    });
+    for id in 0..PRODUCERS {
+        append(&mut log, &of(id, 0, 0, 1), NOW);
+    }
+    let known_after = |log: &mut Log, minutes: i64| {
+        let monotonic_ms = NOW.monotonic_ms + (minutes * MINUTE_MS) as u64;
+        log.expire_producers(Now {
+            monotonic_ms,
+            ..NOW
+        });
+        let check = |id| log.check_producer(&of(id, 0, 0, 1), NOW);
+        let is_known = |id: &i64| matches!(check(*id), ProducerCheck::Duplicate(_));
+        (0..PRODUCERS).filter(is_known).collect::<Vec<_>>()
+    };
+    assert_eq!(known_after(&mut log, 0).len(), PRODUCERS as usize);
+    assert_eq!(known_after(&mut log, 14).len(), PRODUCERS as usize);
+    append(&mut log, &of(0, 0, 1, 1), NOW);
+    let kept = [0].into_iter().chain(PRODUCERS / 2 + 1..PRODUCERS);
+    assert_eq!(known_after(&mut log, 15), kept.collect::<Vec<_>>());
+    let may_resume = ProducerCheck::Unknown {
+        may_have_expired: true,
+        has_room: true,
+    };
+    assert_eq!(log.check_producer(&of(1, 0, 1, 1), NOW), may_resume);
+}
+
+#[test]
+fn the_largest_state_fits_a_snapshot_and_does_not_depend_on_where_a_replay_starts() {
+    const BATCHES_EACH: u64 = 3;
+    const END: u64 = (PRODUCERS_MAX as u64 + 1_000) * BATCHES_EACH;
+    let template = *of(0, 0, 0, 1).header();
+    let header = |offset: u64| BatchHeader {
+        base_offset: Offset::new(offset),
+        // Ids descend, so that their order is not the order of eviction.
+        producer: Some(identity(
+            (END - offset / BATCHES_EACH) as i64,
+            0,
+            (offset % BATCHES_EACH) as i32,
+        )),
+        ..template
+    };
+    let whole = producers_after(None, (0..END).map(header), PRODUCERS_MAX);
+    // The frame, the highest expired id, the producers, and the history.
+    assert_eq!(whole.len(), 16 + 11 + PRODUCERS_MAX * 39 + 200_000 * 28);
+    assert!(whole.len() < 16 << 20);
+    let snapshot = producers_after(None, (0..END / 2).map(header), PRODUCERS_MAX);
+    let resumed = producers_after(Some(&snapshot), (END / 2..END).map(header), PRODUCERS_MAX);
+    assert!(resumed == whole);
 }

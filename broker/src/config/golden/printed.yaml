@@ -54,6 +54,8 @@ groups:
 replication:
   reclaim_leadership: true  # default
   move_bytes_per_second: 100MiB  # default
+produce:
+  validate_batches: true  # default
 limits:
   connections_max: 2000  # default
   streams_per_connection_max: 1024  # default

@@ -9,6 +9,7 @@ use headwater_core::ids::BrokerId;
 use tokio::time::Instant;
 
 use super::super::{Broker, Route};
+use super::fill::Fill;
 use super::{FetchEntry, FetchRequest, FetchedPartition, Payload};
 use crate::memory::AnswerMemory;
 use crate::net::Cutoff;
@@ -30,8 +31,8 @@ pub struct ReadTerms {
 type Part = Vec<(usize, FetchEntry)>;
 
 impl Broker {
-    /// Looks everywhere what there is. If that is too little it waits until somewhere there is more, and looks again. Where one
-    /// broker leads everything, that one waits.
+    /// Reads from all leaders. If that is too little, it waits until one of them has enough or can add nothing, and reads
+    /// again. A leader of all partitions does the waiting itself.
     pub(super) async fn fetch_everywhere(
         &self,
         request: FetchRequest,
@@ -65,6 +66,7 @@ impl Broker {
             records: request.records,
         };
         let reader = &request.reader;
+        let mut has_waited = false;
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let is_draining = *draining.borrow_and_update();
@@ -81,8 +83,21 @@ impl Broker {
             let bytes = all().map(FetchedPartition::bytes).sum::<usize>();
             let failed = all().any(|fetched| fetched.result.is_err());
             let left = deadline.saturating_duration_since(Instant::now());
-            let is_done = bytes >= request.bytes_min || left.is_zero() || is_draining;
-            if is_done || leader_waits || failed {
+            let mut fill = Fill::new(request.bytes_min, request.bytes_max);
+            // The other leaders would respond at once.
+            let mut growing = Vec::new();
+            for ((leader, part), read) in parts.iter().zip(&read) {
+                let mut part_fill = Fill::new(request.bytes_min, bytes_max);
+                for ((_, entry), fetched) in part.iter().zip(read) {
+                    fill.add(fetched, entry.bytes_max);
+                    part_fill.add(fetched, entry.bytes_max);
+                }
+                if !part_fill.is_complete() {
+                    growing.push(*leader);
+                }
+            }
+            let is_complete = fill.is_complete() || growing.is_empty() || has_waited;
+            if is_complete || left.is_zero() || is_draining || leader_waits || failed {
                 for (part, read) in parts.values().zip(read) {
                     for ((place, _), fetched) in part.iter().zip(read) {
                         answers[*place] = Some(fetched);
@@ -100,11 +115,10 @@ impl Broker {
                 }
             }
             let later = terms(left);
-            let waits = parts
-                .iter()
-                .map(|(leader, part)| self.read_part(*leader, part, &later, reader).boxed());
+            let wait = |leader| self.read_part(leader, &parts[&leader], &later, reader);
+            let waits = growing.into_iter().map(|leader| wait(leader).boxed());
             tokio::select! {
-                _ = select_all(waits) => {}
+                _ = select_all(waits) => has_waited = true,
                 Ok(()) = draining.changed() => {}
             }
         }
@@ -163,7 +177,7 @@ impl FetchRequest {
 
 impl FetchedPartition {
     /// About what it takes in an answer.
-    fn bytes(&self) -> usize {
+    pub(super) fn bytes(&self) -> usize {
         match &self.result {
             Ok(Payload::Batches(batches)) => batches.len(),
             Ok(Payload::Records(records)) => {

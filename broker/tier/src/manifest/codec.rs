@@ -114,6 +114,7 @@ fn entry(entry: &Entry, writer: Uuid) -> wire::Entry {
         footer_bytes: entry.footer_bytes,
         crc: entry.crc,
         max_timestamp_ms: entry.max_timestamp_ms,
+        has_exact_times: entry.has_exact_times,
         latest_append_ms: entry.latest_append_ms,
     }
 }
@@ -131,6 +132,7 @@ fn read_entries(entries: &[wire::Entry], writer: Uuid) -> Result<Vec<Entry>, Str
             footer_bytes: entry.footer_bytes,
             crc: entry.crc,
             max_timestamp_ms: entry.max_timestamp_ms,
+            has_exact_times: entry.has_exact_times,
             latest_append_ms: entry.latest_append_ms,
         })
     };
@@ -149,6 +151,7 @@ fn page_ref(page: &PageRef, writer: Uuid) -> wire::PageRef {
         frame_bytes: page.frame_bytes,
         crc: page.crc,
         max_timestamp_ms: page.max_timestamp_ms,
+        has_exact_times: page.has_exact_times,
         latest_append_ms: page.latest_append_ms,
     }
 }
@@ -165,6 +168,7 @@ fn read_page_ref(page: &wire::PageRef, writer: Uuid) -> Result<PageRef, String> 
         frame_bytes: page.frame_bytes,
         crc: page.crc,
         max_timestamp_ms: page.max_timestamp_ms,
+        has_exact_times: page.has_exact_times,
         latest_append_ms: page.latest_append_ms,
     })
 }

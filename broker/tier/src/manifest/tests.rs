@@ -24,6 +24,7 @@ fn entry(start: u64, end: u64) -> Entry {
         footer_bytes: 20,
         crc: 7,
         max_timestamp_ms: -5,
+        has_exact_times: false,
         latest_append_ms: Some(12),
     }
 }
@@ -70,6 +71,7 @@ fn a_page_reads_back_only_as_the_page_that_is_named() {
         frame_bytes: bytes.len() as u64,
         crc: crc32c::crc32c(&bytes),
         max_timestamp_ms: -5,
+        has_exact_times: false,
         latest_append_ms: Some(12),
     };
     assert_eq!(decode_page(&bytes, &page), Ok(entries));

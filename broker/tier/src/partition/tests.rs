@@ -104,6 +104,7 @@ fn uploaded(job: &UploadJob) -> Uploaded {
             footer_bytes: 10,
             crc: 0,
             max_timestamp_ms: 0,
+            has_exact_times: true,
             latest_append_ms: Some(5),
         },
         epochs: Epochs::default(),

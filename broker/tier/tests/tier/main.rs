@@ -8,4 +8,5 @@ mod read;
 mod retain;
 mod sweep;
 mod topic_objects;
+mod unset_times;
 mod write;

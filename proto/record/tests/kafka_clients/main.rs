@@ -7,8 +7,8 @@ use std::path::Path;
 use std::process::Command;
 
 use headwater_record::{
-    Batch, BatchBuilder, Compression, LeaderEpoch, Offset, ProducerIdentity, Record, StoredRecord,
-    partition_for_key,
+    Batch, BatchBuilder, Compression, Decoding, LeaderEpoch, Offset, ProducerIdentity, Record,
+    StoredRecord, partition_for_key,
 };
 use vectors::{BatchVector, PartitionVector, Vectors, bytes_from_hex};
 
@@ -40,6 +40,14 @@ fn batches_of_the_java_client_read_as_it_wrote_them() {
             .unwrap_or_else(|error| panic!("{}: {error}", expected.file));
         let got = BatchVector::of(&expected.file, &expected.records, batch.header());
         assert_eq!(&got, expected);
+        let (bytes_max, window_bytes_max) = (DECODED_BYTES_MAX, usize::MAX);
+        for decoding in [
+            Decoding::Buffered { bytes_max },
+            Decoding::Streamed { window_bytes_max },
+        ] {
+            let validated = batch.validate(decoding).map(|it| it.batch);
+            assert_eq!(validated.as_ref(), Ok(&batch), "{}", expected.file);
+        }
 
         let records = batch
             .records(DECODED_BYTES_MAX)

@@ -1,7 +1,7 @@
 //! Bytes that are no batch, or no longer one: refused, never a panic.
 
 use bytes::{BufMut, Bytes};
-use headwater_record::{Batch, BatchHeader, Header, Record, RecordError, batches};
+use headwater_record::{Batch, BatchHeader, Decoding, Header, Record, RecordError, batches};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -19,7 +19,21 @@ fn sealed(mut bytes: Vec<u8>) -> Bytes {
 
 fn read_sealed(bytes: Vec<u8>) -> Result<usize, RecordError> {
     let batch = Batch::verify(sealed(bytes), usize::MAX)?;
-    let records = batch.records(DECODED_BYTES_MAX)?;
+    let records = batch.records(DECODED_BYTES_MAX);
+    let (bytes_max, window_bytes_max) = (DECODED_BYTES_MAX, usize::MAX);
+    // No batch passes validation that a consumer cannot decode.
+    for decoding in [
+        Decoding::Buffered { bytes_max },
+        Decoding::Streamed { window_bytes_max },
+    ] {
+        if let Ok(validated) = batch.validate(decoding) {
+            let decoded = validated.batch.records(validated.decoded_bytes);
+            assert_eq!(decoded.as_ref().err(), None, "{decoding:?}");
+            let times = decoded.iter().flatten().map(|it| it.record.timestamp_ms);
+            assert_eq!(times.max(), Some(validated.batch.header().max_timestamp_ms));
+        }
+    }
+    let records = records?;
     assert_eq!(records.len(), batch.header().record_count as usize);
     Ok(records.len())
 }

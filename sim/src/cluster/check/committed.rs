@@ -1,6 +1,6 @@
 //! What is committed of a partition, by whoever said so first.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::ids::BrokerId;
 use headwater_core::replica::{Acks, Replica};
@@ -18,6 +18,8 @@ pub(in crate::cluster) struct Committed {
     places: BTreeMap<(u64, u64), Offset>,
     /// The next sequence of each producer that has an id.
     sequences: BTreeMap<i64, i32>,
+    /// Producer ids, and sequences other than 0 with which their first batch may begin.
+    pub(super) resume_points: BTreeSet<(i64, i32)>,
     /// What plain producers and others were told, by producer and first record.
     heard: BTreeMap<(usize, u64), Offset>,
     /// The last leadership that somebody has begun.
@@ -65,7 +67,11 @@ impl Committed {
         assert_eq!(offset, self.end, "{broker} has a batch where none begins");
         let header = batch.header();
         if let Some(producer) = header.producer {
-            let next = self.sequences.entry(producer.id).or_default();
+            let resumed = self
+                .resume_points
+                .get(&(producer.id, producer.base_sequence));
+            let first = resumed.map_or(0, |(_, sequence)| *sequence);
+            let next = self.sequences.entry(producer.id).or_insert(first);
             assert_eq!(
                 producer.base_sequence, *next,
                 "the order of producer {}",

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use headwater_core::ids::BrokerId;
-use headwater_core::replica::{Acks, Append, DuplicateIf, Refusal, Ticket};
+use headwater_core::replica::{Acks, Append, DuplicateIf, PipelinePosition, Refusal, Ticket};
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record};
 
@@ -18,9 +18,22 @@ const REQUEST_MS: u64 = 1_500;
 /// A record is given up after that.
 const DELIVERY_MS: u64 = 20_000;
 
+/// Sequence of a Kafka producer that outlived an earlier topic of the same name.
+const RESUMED_SEQUENCE: i32 = 1_000;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Grpc,
+    /// Resumes at any sequence where the leader does not know it.
+    Kafka,
+    /// Takes a new id whenever all its batches are acknowledged.
+    ShortLived,
+}
+
 /// Writes to one partition.
 pub(in crate::cluster) struct Producer {
     number: usize,
+    kind: Kind,
     pub(in crate::cluster) key: PartitionKey,
     acks: Acks,
     /// By which brokers know what it sends again; `None` for a plain one.
@@ -46,6 +59,7 @@ struct Sent {
     first: u64,
     created_ms: u64,
     attempt: Option<Attempt>,
+    was_rejected: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -65,6 +79,7 @@ pub(in crate::cluster) struct Produce {
     pub(in crate::cluster) batch: Batch,
     pub(in crate::cluster) first: u64,
     attempt: u64,
+    pipeline: PipelinePosition,
 }
 
 /// The answer.
@@ -84,7 +99,11 @@ impl Produce {
             acks: self.acks,
             expected_offset: None,
             order: None,
-            duplicate_if: DuplicateIf::SameBytes,
+            duplicate_if: match self.pipeline {
+                PipelinePosition::Unknown => DuplicateIf::SameBytes,
+                _ => DuplicateIf::SameSequences,
+            },
+            pipeline: self.pipeline,
         }
     }
 }
@@ -127,6 +146,7 @@ impl Producer {
             first,
             created_ms: now_ms,
             attempt: None,
+            was_rejected: false,
         }
     }
 
@@ -146,12 +166,17 @@ impl Simulation {
             0 => Acks::Leader,
             _ => Acks::All,
         };
+        let kind = [Kind::Grpc, Kind::Kafka, Kind::ShortLived][number % 3];
         let producer = Producer {
             number,
+            kind,
             key,
             acks,
             id: (!is_plain).then(|| self.check.counts.next_producer_id()),
-            next_sequence: 0,
+            next_sequence: match kind {
+                Kind::Kafka => RESUMED_SEQUENCE,
+                Kind::Grpc | Kind::ShortLived => 0,
+            },
             next_record: 0,
             batches_max: if is_plain {
                 1
@@ -179,7 +204,8 @@ impl Simulation {
             return producer.sent.clear();
         }
         let is_old = |sent: &Sent| now_ms >= sent.created_ms + DELIVERY_MS;
-        if producer.sent.front().is_some_and(is_old) {
+        let is_done = producer.kind == Kind::ShortLived && producer.sent.is_empty();
+        if is_done || producer.sent.front().is_some_and(is_old) {
             producer.begin_anew(self.check.counts.next_producer_id());
         }
         let is_lost = |sent: &Sent| {
@@ -221,7 +247,17 @@ impl Simulation {
                 sent_ms: self.now_ms,
                 was_first: at == 0,
             });
+            let pipeline = match (producer.kind, at) {
+                (Kind::Grpc | Kind::ShortLived, _) => PipelinePosition::Unknown,
+                (Kind::Kafka, 0) if sent.was_rejected => PipelinePosition::Resent,
+                (Kind::Kafka, 0) => PipelinePosition::First,
+                (Kind::Kafka, _) => PipelinePosition::Behind,
+            };
+            if let (Kind::Kafka, 0) = (producer.kind, at) {
+                self.check.may_resume(producer.key, &sent.batch);
+            }
             let produce = Produce {
+                pipeline,
                 producer: number,
                 key: producer.key,
                 acks: producer.acks,
@@ -262,6 +298,10 @@ impl Simulation {
             (Err(_), None) => return,
             (Err(Refusal::OutcomeUnknown), _) if producer.id.is_none() => {
                 producer.sent.remove(at);
+            }
+            (Err(Refusal::UnknownProducer), _) if producer.kind == Kind::Kafka => {
+                producer.sent[at].attempt = None;
+                producer.sent[at].was_rejected = true;
             }
             (Err(Refusal::NotLeader), _) => {
                 producer.asks = leader.filter(|leader| *leader != by).unwrap_or(other);

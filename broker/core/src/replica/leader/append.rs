@@ -4,7 +4,7 @@ use headwater_log::{Appended, ProducerCheck};
 
 use super::Leader;
 use super::age::check_age;
-use super::duplicate::{check_forgotten, is_sent_again};
+use super::duplicate::{check_resume, is_sent_again};
 use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
 use crate::replica::effect::{Acks, Append, Outcome, Output, Refusal, TurnContext};
 use crate::replica::local::LocalLog;
@@ -177,7 +177,8 @@ impl Leader {
                 may_have_expired,
                 has_room,
             } => {
-                check_forgotten(append, may_have_expired)?;
+                let is_new = self.in_sync.partition_epoch() == 0;
+                check_resume(append, may_have_expired, is_new)?;
                 // Its first batch may have been refused for the same reason, and must not be overtaken.
                 if !has_room {
                     let max = local.config.log.producers_max;

@@ -1,43 +1,57 @@
 //! Telling a retry from a reused sequence where the bytes differ.
 
+use headwater_log::planted::{self, Bug};
 use headwater_log::{Appended, Log};
 use headwater_record::{Batch, RecordError};
 use headwater_settings::MESSAGE_BYTES_MAX;
 
+use crate::replica::PipelinePosition;
 use crate::replica::effect::{Append, DuplicateIf, Refusal};
 
 /// Whether a batch is the one that is stored under its sequences. What cannot be compared, as it is damaged or in the
 /// tier alone, counts as another: a wrong yes would lose records.
 pub(super) fn is_sent_again(log: &Log, append: &Append, stored: &Appended) -> bool {
+    let read = || {
+        let slice = log.view().read(stored.base_offset, log.end(), 0).ok()?;
+        Batch::verify(slice.bytes, usize::MAX).ok()
+    };
     match append.duplicate_if {
-        DuplicateIf::SameBytes => false,
+        // Only one of the two attempts may have passed a broker that corrects headers.
+        DuplicateIf::SameBytes => read().is_some_and(|stored| append.batch.is_retry_of(&stored)),
         DuplicateIf::SameSequences => true,
         DuplicateIf::SameRecords { arrived_ms } => {
-            let first = log.view().read(stored.base_offset, log.end(), 0);
-            first.is_ok_and(|first| {
-                Batch::verify(first.bytes, MESSAGE_BYTES_MAX as usize)
-                    .and_then(|stored| agree(&stored, &append.batch, arrived_ms))
-                    .unwrap_or(false)
-            })
+            read().is_some_and(|stored| agree(&stored, &append.batch, arrived_ms) == Ok(true))
         }
     }
 }
 
-/// Judges a producer that goes on and is not known. Clients that are to find out by the sequences alone do not begin
-/// anew: one that was idle for long goes on, and one that is new here has lost its first batch.
-pub(super) fn check_forgotten(append: &Append, may_have_expired: bool) -> Result<(), Refusal> {
-    let sequence = append
-        .batch
-        .header()
-        .producer
-        .map(|producer| producer.base_sequence);
-    match append.duplicate_if {
-        DuplicateIf::SameSequences if may_have_expired => Ok(()),
-        DuplicateIf::SameSequences => Err(Refusal::OutOfOrder {
-            expected: 0,
-            got: sequence.unwrap_or_default(),
-        }),
-        DuplicateIf::SameBytes | DuplicateIf::SameRecords { .. } => Err(Refusal::UnknownProducer),
+/// Decides whether an unknown producer may resume at a sequence other than 0. Kafka's clients must, after their state has
+/// expired or their topic was created again. A batch must not overtake an earlier one that will be resent, though.
+///
+/// `is_new` says that the partition is unchanged since its creation, so no former leader can have rejected a batch.
+pub(super) fn check_resume(
+    append: &Append,
+    may_have_expired: bool,
+    is_new: bool,
+) -> Result<(), Refusal> {
+    if append.duplicate_if != DuplicateIf::SameSequences {
+        // gRPC clients get a new producer id.
+        return Err(Refusal::UnknownProducer);
+    }
+    match append.pipeline {
+        PipelinePosition::Resent => Ok(()),
+        PipelinePosition::First if is_new || may_have_expired => Ok(()),
+        PipelinePosition::First => Err(Refusal::UnknownProducer),
+        PipelinePosition::Behind => {
+            planted::instead(Bug::ResumesBehind, Err(Refusal::UnknownProducer), Ok(()))
+        }
+        PipelinePosition::Unknown if may_have_expired => Ok(()),
+        // Older brokers do not make `UnknownProducer` retryable.
+        PipelinePosition::Unknown => {
+            let producer = append.batch.header().producer;
+            let got = producer.map_or(0, |producer| producer.base_sequence);
+            Err(Refusal::OutOfOrder { expected: 0, got })
+        }
     }
 }
 

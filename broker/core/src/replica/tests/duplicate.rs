@@ -120,3 +120,27 @@ fn a_second_batch_does_not_overtake_a_first_that_found_no_room() {
     let full = Err(Refusal::TooManyProducers { max: 1 });
     assert_eq!((send(0, 4, 0), send(0, 4, 1)), (full.clone(), full));
 }
+
+#[test]
+fn an_unknown_kafka_producer_resumes_only_with_its_oldest_batch() {
+    let mut bench = Bench::new(Durability::Replicated);
+    let producer = ProducerIdentity {
+        id: 9,
+        epoch: 0,
+        base_sequence: 3,
+    };
+    let mut send = |pipeline| {
+        let request = Append {
+            duplicate_if: DuplicateIf::SameSequences,
+            pipeline,
+            ..bench.request(batch_of(1, Some(producer)))
+        };
+        bench.append(request).remove(0).1
+    };
+    assert_eq!(
+        send(PipelinePosition::Behind),
+        Err(Refusal::UnknownProducer)
+    );
+    assert_eq!(stored(&send(PipelinePosition::Resent)), (0, 0, false));
+    assert_eq!(stored(&send(PipelinePosition::Behind)), (0, 0, true));
+}

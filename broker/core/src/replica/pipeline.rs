@@ -1,0 +1,102 @@
+//! The batches of one idempotent producer for one partition on one connection.
+//!
+//! Kafka accepts any sequence from a producer that a partition does not know, which lets producers survive a topic that is
+//! created again. It also lets a second batch overtake a rejected first one. The connection sees every batch and every
+//! rejection in order, so it tells the leader which case it is.
+
+use serde::{Deserialize, Serialize};
+
+/// The position of a batch among its producer's unacknowledged batches.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub enum PipelinePosition {
+    /// The batch came through gRPC, or through a broker of an older release.
+    #[default]
+    Unknown,
+    /// An earlier batch is in flight, or was rejected and will be resent.
+    Behind,
+    /// No earlier batch is open on this connection. One may be open on a connection to a former leader.
+    First,
+    /// The batch is resent. Clients resend their oldest batch first, so no earlier one is open anywhere.
+    Resent,
+}
+
+/// Derives each batch's [`PipelinePosition`]. Batches complete in the order in which they were sent.
+#[derive(Default, Debug)]
+pub struct Pipeline {
+    in_flight: usize,
+    /// The last run of consecutive batches with retryable errors: its first sequence, and the one after it.
+    rejected: Option<(i32, i32)>,
+}
+
+impl Pipeline {
+    /// Registers a batch that has arrived.
+    pub fn begin(&mut self, base_sequence: i32) -> PipelinePosition {
+        self.in_flight += 1;
+        if self.in_flight > 1 || self.follows_rejection(base_sequence) {
+            return PipelinePosition::Behind;
+        }
+        match self.rejected {
+            Some((first, _)) if first == base_sequence => PipelinePosition::Resent,
+            _ => PipelinePosition::First,
+        }
+    }
+
+    /// Whether a batch directly follows one that its client will resend.
+    pub fn follows_rejection(&self, base_sequence: i32) -> bool {
+        self.rejected.is_some_and(|(_, next)| next == base_sequence)
+    }
+
+    /// Registers the response to the oldest batch in flight.
+    pub fn complete(&mut self, base_sequence: i32, next_sequence: i32, is_retryable: bool) {
+        self.in_flight -= 1;
+        let first = match self.rejected {
+            Some((first, next)) if next == base_sequence => first,
+            _ => base_sequence,
+        };
+        self.rejected = is_retryable.then_some((first, next_sequence));
+    }
+
+    /// Whether the last response was a retryable error.
+    pub fn is_rejected(&self) -> bool {
+        self.rejected.is_some()
+    }
+
+    /// Whether it equals a new pipeline and can be dropped.
+    pub fn is_idle(&self) -> bool {
+        self.in_flight == 0 && self.rejected.is_none()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::PipelinePosition::{Behind, First, Resent};
+    use super::*;
+
+    #[test]
+    fn only_the_oldest_open_batch_is_first_or_resent() {
+        let mut pipeline = Pipeline::default();
+        assert_eq!([pipeline.begin(5), pipeline.begin(6)], [First, Behind]);
+        pipeline.complete(5, 6, true);
+        pipeline.complete(6, 7, true);
+        assert_eq!(pipeline.begin(7), Behind);
+        pipeline.complete(7, 8, true);
+        assert_eq!([pipeline.begin(5), pipeline.begin(6)], [Resent, Behind]);
+        pipeline.complete(5, 6, false);
+        pipeline.complete(6, 7, false);
+        assert!(pipeline.is_idle());
+    }
+
+    #[test]
+    fn a_batch_is_first_once_its_client_has_abandoned_the_predecessor() {
+        let mut pipeline = Pipeline::default();
+        let mut reject = |sequence| {
+            let position = pipeline.begin(sequence);
+            pipeline.complete(sequence, sequence + 1, true);
+            position
+        };
+        assert_eq!(
+            [5, 6, 6, 6].map(&mut reject),
+            [First, Behind, First, Resent]
+        );
+    }
+}

@@ -1,0 +1,73 @@
+//! Time lookups in segments whose index files an older release wrote for batches with an unset maximum timestamp.
+
+use crate::common::{Bench, batch, config};
+use headwater_log::{Log, frame, unframe};
+use headwater_record::{Batch, Offset};
+
+/// Three records with the times `10 * salt` and the next two.
+fn unset(salt: i64) -> Batch {
+    let mut bytes = batch(3, salt).bytes().to_vec();
+    bytes[35..43].fill(0xff);
+    let crc = crc32c::crc32c(&bytes[21..]);
+    bytes[17..21].copy_from_slice(&crc.to_be_bytes());
+    Batch::verify(bytes.into(), usize::MAX).unwrap()
+}
+
+/// Rewrites the index files with the timestamps of the batch headers, all -1, and the old magic.
+fn downgrade(bench: &Bench) {
+    const HEAD_BYTES: usize = 52;
+    for (path, bytes) in bench.disk.files() {
+        let (magic, old_magic) = match path.extension().and_then(|it| it.to_str()) {
+            Some("index") => (*b"HWIX", *b"HWIX"),
+            Some("timeindex") => (*b"HWT2", *b"HWTX"),
+            _ => continue,
+        };
+        let mut head = unframe(magic, &bytes[..HEAD_BYTES]).unwrap().to_vec();
+        head[24..32].fill(0xff);
+        let mut entries = bytes[HEAD_BYTES..].to_vec();
+        for entry in entries.chunks_mut(16).filter(|_| magic != old_magic) {
+            entry[4..12].fill(0xff);
+            let crc = crc32c::crc32c(&entry[..12]);
+            entry[12..].copy_from_slice(&crc.to_le_bytes());
+        }
+        bench
+            .disk
+            .put(&path, &[frame(old_magic, &head), entries].concat());
+    }
+}
+
+fn assert_times(log: &Log) {
+    let find = |time_ms| log.view().find_time(time_ms, log.end(), 1 << 20).unwrap();
+    let time_of = |offset: u64| (offset / 3 * 10 + offset % 3) as i64;
+    let end = log.end().get();
+    for offset in 0..end {
+        let time_ms = time_of(offset);
+        assert_eq!(find(time_ms), Some((Offset::new(offset), time_ms)));
+    }
+    assert_eq!(find(time_of(end)), None);
+}
+
+#[test]
+fn old_index_files_hide_no_record() {
+    // Without an append, with the old index in memory, and after that index was written again.
+    for appended in [0, 2, 60] {
+        let bench = Bench::new();
+        let mut log = bench.open(config());
+        for salt in 0..100 {
+            bench.append(&mut log, &unset(salt));
+        }
+        assert!(log.segment_count() > 2);
+        assert_times(&log);
+        bench.sync(&mut log);
+        log.close().unwrap();
+        downgrade(&bench);
+        let (mut log, _) = bench.reopen(config(), true);
+        bench.begin(&mut log, 5);
+        for salt in 100..100 + appended {
+            bench.append(&mut log, &batch(3, salt));
+        }
+        assert_times(&log);
+        bench.sync(&mut log);
+        assert_times(&bench.reopen(config(), false).0);
+    }
+}

@@ -1,0 +1,106 @@
+//! A fetch whose response cannot grow returns without waiting for `min_bytes`.
+
+use std::time::{Duration, Instant};
+
+use headwater_proto::v1;
+
+use super::raw::{Raw, record_with};
+use super::*;
+use crate::tier::{FS, small_segments};
+use crate::{door, earliest};
+
+/// The longest wait that a broker grants. No test takes this long unless its fetch waits.
+const LONG: Duration = Duration::from_secs(30);
+const SHORT: Duration = Duration::from_millis(300);
+/// Holds one batch of [`fill`], but not two.
+const PARTITION_BYTES: i32 = 10_000;
+
+async fn fill(kafka: &mut Client, topic: &str, batches: usize) {
+    let sent = Raw::of(&[record_with(0, 0, &[0; 6_000], &[0])]).bytes();
+    let stored = produce(kafka, topic, &vec![sent; batches]).await;
+    assert!(stored.iter().all(|(code, _)| *code == 0), "{stored:?}");
+}
+
+/// Whether a fetch waits for all its time, which must be the same on both protocols. The first topic has records.
+async fn waits(harness: &Harness, topics: &[&str], min_bytes: i32, wait: Duration) -> bool {
+    let wait_ms = wait.as_millis() as i32;
+    let partition = FetchPartition::default().with_partition_max_bytes(PARTITION_BYTES);
+    let topic = |name: &&str| {
+        let topic = FetchTopic::default().with_topic(topic_name(name));
+        topic.with_partitions(vec![partition.clone()])
+    };
+    let request = FetchRequest::default()
+        .with_min_bytes(min_bytes)
+        .with_max_wait_ms(wait_ms)
+        .with_topics(topics.iter().map(topic).collect());
+    let start = Instant::now();
+    let response = Client::connect(harness).await.ask(12, &request).await;
+    let has_waited = start.elapsed() >= wait;
+    assert!(
+        !response.responses[0].partitions[0]
+            .records
+            .as_ref()
+            .unwrap()
+            .is_empty()
+    );
+
+    let partition = |name: &&str| {
+        message!(FetchPartition {
+            topic: *name,
+            position: earliest(),
+            max_bytes: PARTITION_BYTES
+        })
+    };
+    let partitions: Vec<_> = topics.iter().map(partition).collect();
+    let request = message!(FetchRequest {
+        partitions: partitions,
+        min_bytes: min_bytes,
+        max_wait_ms: wait_ms
+    });
+    let start = Instant::now();
+    let response = harness.consumer.clone().fetch(request).await.unwrap();
+    assert_eq!(start.elapsed() >= wait, has_waited, "gRPC");
+    assert_eq!(response.into_inner().partitions[0].records.len(), 1);
+    has_waited
+}
+
+/// `t0` has a backlog, `t1` is empty, and `t2` has one batch.
+async fn assert_waits(harness: &Harness) {
+    // As in Kafka, a backlog counts up to the partition's limit.
+    assert!(!waits(harness, &["t0"], 7_000, LONG).await);
+    assert!(!waits(harness, &["t0", "t1"], PARTITION_BYTES, LONG).await);
+    assert!(!waits(harness, &["t0", "t2"], 15_000, LONG).await);
+    assert!(waits(harness, &["t0", "t1"], 15_000, SHORT).await);
+    assert!(waits(harness, &["t2"], 7_000, SHORT).await);
+    // Kafka waits here, although nothing can be added.
+    assert!(!waits(harness, &["t0"], 20_000, LONG).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backlog_returns_at_once_from_the_disk_and_from_the_tier() {
+    for settings in [&[][..], &FS] {
+        let (mut harness, mut kafka) = start(settings).await;
+        for (topic, batches) in [("t0", 30), ("t1", 0), ("t2", 1)] {
+            harness
+                .create_with(topic, 1, small_segments())
+                .await
+                .unwrap();
+            fill(&mut kafka, topic, batches).await;
+        }
+        if !settings.is_empty() {
+            assert!(harness.settle("t0").await[0].local_start_offset > 0);
+        }
+        assert_waits(&harness).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backlog_returns_at_once_through_any_broker() {
+    let brokers = door::three().await;
+    let mut kafka = Client::connect(&brokers[0]).await;
+    fill(&mut kafka, "t0", 3).await;
+    fill(&mut kafka, "t2", 1).await;
+    for harness in &brokers {
+        assert_waits(harness).await;
+    }
+}

@@ -1,0 +1,173 @@
+//! Time lookups.
+//!
+//! The timestamps that older releases put into manifests and footers ignore batches with an unset maximum. Objects are
+//! immutable, so a lookup finds such batches by their append times.
+
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::Object;
+use crate::error::TierError;
+use crate::limits::{CHUNK_BYTES, UNSET_AHEAD_MS_MAX, UNSET_PROBE_BYTES, UNSET_PROBES_MAX};
+use crate::manifest::{Entry, Manifest};
+use crate::object::IndexPlace;
+use crate::tier::Tier;
+
+/// An offset and the timestamp of its record.
+type Match = Option<(Offset, i64)>;
+
+struct Lookup {
+    from: Offset,
+    timestamp_ms: i64,
+    decoded_bytes_max: usize,
+    probes_left: u32,
+}
+
+impl Lookup {
+    /// Whether records that were appended no later than this may match although no index says so.
+    fn may_match_unset(&self, latest_append_ms: Option<i64>) -> bool {
+        latest_append_ms.is_none_or(|ms| ms.saturating_add(UNSET_AHEAD_MS_MAX) >= self.timestamp_ms)
+    }
+}
+
+impl Tier {
+    /// First record at or after `from` with a timestamp of at least `timestamp_ms`: its offset and its timestamp.
+    /// Opens only objects and batches that may hold it, each batch within `decoded_bytes_max`, and one at a time over all
+    /// lookups. Skips damaged records.
+    pub async fn find_time(
+        &self,
+        key: PartitionKey,
+        number: u64,
+        from: Offset,
+        timestamp_ms: i64,
+        decoded_bytes_max: usize,
+    ) -> Result<Option<(Offset, i64)>, TierError> {
+        let manifest = self.manifest(key, number).await?;
+        let mut lookup = Lookup {
+            from: from.max(manifest.start),
+            timestamp_ms,
+            decoded_bytes_max,
+            probes_left: UNSET_PROBES_MAX,
+        };
+        for page in &manifest.pages {
+            let may_match = page.max_timestamp_ms >= timestamp_ms
+                || (!page.has_exact_times && lookup.may_match_unset(page.latest_append_ms));
+            if page.end <= lookup.from || !may_match {
+                continue;
+            }
+            for entry in self.page(key, page).await?.iter() {
+                if let Some(found) = self.find_in(&manifest, *entry, &mut lookup).await? {
+                    return Ok(Some(found));
+                }
+            }
+        }
+        for entry in &manifest.entries {
+            if let Some(found) = self.find_in(&manifest, *entry, &mut lookup).await? {
+                return Ok(Some(found));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn find_in(
+        &self,
+        manifest: &Manifest,
+        entry: Entry,
+        lookup: &mut Lookup,
+    ) -> Result<Match, TierError> {
+        let may_be_unset = !entry.has_exact_times
+            && lookup.may_match_unset(entry.latest_append_ms)
+            && (entry.max_timestamp_ms < 0 || lookup.probes_left > 0);
+        let may_match = may_be_unset || entry.max_timestamp_ms >= lookup.timestamp_ms;
+        if entry.end <= lookup.from || !may_match {
+            return Ok(None);
+        }
+        let object = self.object(manifest, entry).await;
+        match object.find_time(lookup, may_be_unset).await {
+            Err(TierError::DataLoss { range, object, .. }) => {
+                tracing::warn!(?range, object, "a search by time passed over what is lost");
+                Ok(None)
+            }
+            found => found,
+        }
+    }
+}
+
+impl Object<'_> {
+    async fn find_time(&self, lookup: &mut Lookup, may_be_unset: bool) -> Result<Match, TierError> {
+        let place = self.locate_time(lookup.timestamp_ms);
+        let (indexed, indexed_max_ms) = match self.entry.max_timestamp_ms >= lookup.timestamp_ms {
+            true => (self.offset_of(place), place.max_before_ms),
+            false => (self.entry.end, self.entry.max_timestamp_ms),
+        };
+        let mut at = self.offset_of(self.locate(lookup.from).0);
+        if may_be_unset {
+            at = at.max(self.locate_append(lookup).min(indexed));
+            // An index that stops rising is the trace of a producer that sets no maximum.
+            let last_rise = self.offset_of(self.locate_time(indexed_max_ms));
+            for start in [at, last_rise] {
+                at = at.max(start);
+                if at >= indexed {
+                    break;
+                }
+                lookup.probes_left = lookup.probes_left.saturating_sub(1);
+                if let Some(found) = self.scan(&mut at, lookup, UNSET_PROBE_BYTES).await? {
+                    return Ok(Some(found));
+                }
+            }
+        }
+        self.scan(&mut at.max(indexed), lookup, u64::MAX).await
+    }
+
+    /// Reads from the batch at `at` and advances it. Stops after `bytes_max`, unless a batch has an unset maximum.
+    async fn scan(
+        &self,
+        at: &mut Offset,
+        lookup: &Lookup,
+        mut bytes_max: u64,
+    ) -> Result<Match, TierError> {
+        let limit = self.entry.end;
+        let mut bytes = 0;
+        while *at < limit && bytes < bytes_max {
+            let slice = self.read(*at, limit, CHUNK_BYTES as usize, true).await?;
+            bytes += slice.bytes.len() as u64;
+            let mut rest = slice.bytes;
+            while let Some(batch) = self.batch(&rest, *at) {
+                let header = batch.header();
+                if header.has_unset_max_timestamp() {
+                    bytes_max = u64::MAX;
+                }
+                let _turn = self.tier.opening().lock().await;
+                let offsets = lookup.from..Offset::MAX;
+                let found = batch.find_time(lookup.timestamp_ms, offsets, lookup.decoded_bytes_max);
+                if found.is_some() {
+                    return Ok(found);
+                }
+                *at = header.end_offset();
+                rest = rest.slice(header.size_bytes..);
+            }
+            if *at != slice.next_offset {
+                return Err(self.loss(*at..limit, "does not verify"));
+            }
+        }
+        Ok(None)
+    }
+
+    fn locate_time(&self, timestamp_ms: i64) -> IndexPlace {
+        let footer = self.footer.as_ref();
+        footer.map_or(IndexPlace::FIRST, |footer| footer.locate_time(timestamp_ms))
+    }
+
+    /// A batch before which all records were appended too early to match.
+    fn locate_append(&self, lookup: &Lookup) -> Offset {
+        let marks = self.footer.iter().flat_map(|footer| &footer.append_marks);
+        let earlier = marks.take_while(|(_, ms)| !lookup.may_match_unset(Some(*ms)));
+        let offset = earlier.last().map_or(Offset::ZERO, |(offset, _)| *offset);
+        self.offset_of(self.locate(offset).0)
+    }
+
+    fn offset_of(&self, place: IndexPlace) -> Offset {
+        let relative_offset = u64::from(place.relative_offset);
+        self.entry.base_offset.plus(relative_offset)
+    }
+}

@@ -1,0 +1,60 @@
+//! Timestamps of stored batches, including those that were stored without validation.
+
+use std::ops::Range;
+
+use crate::limits::UNSET_DECODED_BYTES_MAX;
+use crate::{Batch, BatchHeader, Decoding, Offset, RecordError};
+
+impl BatchHeader {
+    /// Whether the producer left the maximum timestamp unset, as sarama before 1.45.1 does.
+    pub fn has_unset_max_timestamp(&self) -> bool {
+        self.max_timestamp_ms < self.base_timestamp_ms && !self.has_append_time()
+    }
+}
+
+impl Batch {
+    /// The header's maximum timestamp. If that is unset, the records are read. If they cannot be, the base timestamp counts.
+    pub fn max_timestamp_ms(&self) -> i64 {
+        let header = self.header();
+        if !header.has_unset_max_timestamp() {
+            return header.max_timestamp_ms;
+        }
+        let bytes_max = UNSET_DECODED_BYTES_MAX;
+        let mut max_ms = i64::MIN;
+        let scanned = self.scan(Decoding::Buffered { bytes_max }, |_, timestamp_ms| {
+            max_ms = max_ms.max(timestamp_ms);
+        });
+        scanned.map_or(header.base_timestamp_ms, |_| max_ms)
+    }
+
+    /// Offset and timestamp of the first record in `offsets` at or after `timestamp_ms`. Malformed records are skipped.
+    ///
+    /// A batch that decompresses to more than `decoded_bytes_max` matches as a whole, with its first offset and its
+    /// maximum timestamp: a reader may start early, but misses no record.
+    pub fn find_time(
+        &self,
+        timestamp_ms: i64,
+        offsets: Range<Offset>,
+        decoded_bytes_max: usize,
+    ) -> Option<(Offset, i64)> {
+        let header = self.header();
+        let first = header.base_offset.max(offsets.start);
+        let may_match = header.max_timestamp_ms >= timestamp_ms || header.has_unset_max_timestamp();
+        if !may_match || header.is_control() || first >= header.end_offset().min(offsets.end) {
+            return None;
+        }
+        let bytes_max = decoded_bytes_max;
+        let mut found = None;
+        let scanned = self.scan(Decoding::Buffered { bytes_max }, |index, record_ms| {
+            let offset = header.base_offset.plus(u64::from(index));
+            if found.is_none() && record_ms >= timestamp_ms && offsets.contains(&offset) {
+                found = Some((offset, record_ms));
+            }
+        });
+        if let Err(RecordError::DecodedTooLarge { .. }) = scanned {
+            let max_ms = header.max_timestamp_ms.max(header.base_timestamp_ms);
+            return (max_ms >= timestamp_ms).then_some((first, max_ms));
+        }
+        found
+    }
+}
