@@ -229,6 +229,22 @@ async fn a_killed_cluster_of_level_7_comes_back_after_a_move_and_a_drain() {
     assert!(image.feature_level() >= SAFETY_LEVEL);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_killed_cluster_of_level_8_comes_back_with_its_kafka_values() {
+    let brokers = comes_back("data-0.1-level-8").await;
+    let (broker, image) = (brokers[0].broker.facade(), brokers[0].broker.image());
+    let topic = |name: &str| image.topic(&broker.topic_name("topic", name).unwrap());
+    let values: Vec<_> = topic("kept").unwrap().config.kafka.iter().collect();
+    let expected = [
+        ("cleanup.policy", "delete,compact"),
+        ("compression.type", "lz4"),
+        ("min.insync.replicas", "2"),
+        ("retention.ms", "9223372036854775807"),
+    ];
+    assert_eq!(values, expected);
+    assert!(topic(&"n".repeat(249)).is_some());
+}
+
 /// Starts the three brokers of a fixture, and reads their records and their group.
 async fn comes_back(cluster: &str) -> Vec<Harness> {
     let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("{cluster}/{broker}")));

@@ -127,7 +127,7 @@ async fn describe(kafka: &mut Client, kind: i8, name: &str) -> DescribeConfigsRe
 }
 
 /// The settings whose source is the topic, as `key=value`.
-pub(in super::super) async fn own(kafka: &mut Client, topic: &str) -> Vec<String> {
+pub(super) async fn own(kafka: &mut Client, topic: &str) -> Vec<String> {
     let configs = describe(kafka, TOPIC, topic).await.configs.into_iter();
     let own = configs.filter(|config| config.config_source == 1);
     own.map(|it| format!("{}={}", it.name, it.value.unwrap()))
