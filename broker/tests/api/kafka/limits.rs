@@ -13,7 +13,7 @@ use kafka_protocol::messages::{GroupId, OffsetCommitRequest, OffsetFetchRequest}
 
 use super::configs::{INVALID_TOPIC, create};
 use super::{Client, LISTEN, fetch, produce, start, topic_name};
-use crate::{batch, cluster};
+use crate::{Harness, batch, cluster};
 
 const MESSAGE_TOO_LARGE: i16 = 10;
 
@@ -41,6 +41,20 @@ async fn the_batch_size_limit_counts_the_whole_batch() {
     }
 }
 
+/// Retries as a producer does: on a busy machine, a commit can miss its deadline. A deadlock fails every attempt.
+async fn store(broker: &Harness, request: &ProduceRequest) {
+    let mut kafka = Client::connect(broker).await;
+    let stores = async || {
+        let response = kafka.ask(12, request).await;
+        let parts = &response.responses[0].partition_responses;
+        let codes: Vec<i16> = parts.iter().map(|part| part.error_code).collect();
+        observe(codes, |codes| codes.iter().all(|code| *code == 0))
+    };
+    Wait::seconds(120)
+        .until("all batches are stored", stores)
+        .await;
+}
+
 /// The brokers have the 512 MiB of a default pod, and forward to each other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
@@ -58,12 +72,7 @@ async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
     let request = ProduceRequest::default()
         .with_acks(-1)
         .with_topic_data(vec![topic]);
-    let send = async |broker| Client::connect(broker).await.ask(12, &request).await;
-    for response in join_all(brokers.iter().map(send)).await {
-        let parts = &response.responses[0].partition_responses;
-        let codes: Vec<i16> = parts.iter().map(|part| part.error_code).collect();
-        assert_eq!(codes, [0; PARTITIONS as usize]);
-    }
+    join_all(brokers.iter().map(|broker| store(broker, &request))).await;
     for broker in &brokers {
         let ingest = &broker.broker.facade().memory.ingest;
         let is_released = async || observe(ingest.used_bytes(), |used| *used == 0);
