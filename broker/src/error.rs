@@ -43,6 +43,16 @@ pub enum BrokerError {
         /// What is wrong with it.
         source: NameError,
     },
+    /// Kafka rejects a new topic whose name differs from an existing one only in `.` and `_`.
+    #[error(
+        "topic {name} differs from the existing topic {other} only in . and _; choose another name"
+    )]
+    SimilarTopicName {
+        /// The new topic.
+        name: String,
+        /// The existing topic.
+        other: String,
+    },
     /// Bytes are not a batch, or records do not make one.
     #[error("the batch is not valid: {0}")]
     Batch(#[from] RecordError),
@@ -260,6 +270,7 @@ impl BrokerError {
             BrokerError::Invalid { .. } => Reason::InvalidField,
             BrokerError::Setting { .. } => Reason::InvalidConfig,
             BrokerError::Name { .. } => Reason::InvalidName,
+            BrokerError::SimilarTopicName { .. } => Reason::TopicNameCollides,
             BrokerError::Batch(_) => Reason::InvalidBatch,
             BrokerError::TopicNotFound { .. } => Reason::TopicNotFound,
             BrokerError::TopicReplaced { .. } => Reason::TopicReplaced,

@@ -10,6 +10,8 @@ mod health;
 mod operate;
 mod positions;
 mod produce;
+mod reassign;
+mod replicas;
 mod room;
 mod route;
 mod tier;
@@ -28,6 +30,7 @@ use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
 pub use produce::{ProduceRequest, Produced, RecordsRequest};
+pub use replicas::LogDir;
 pub use route::{Elsewhere, Route};
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
@@ -38,7 +41,7 @@ use crate::clock::Clock;
 use crate::config::Settings;
 use crate::contact::Contact;
 use crate::error::BrokerError;
-use crate::findings::Findings;
+use crate::findings::{Findings, MissingTopics};
 use crate::forward::Forwarding;
 use crate::group::Groups;
 use crate::memory::Memory;
@@ -111,6 +114,7 @@ pub struct Shared {
     /// Held while the feature level is raised for more producers.
     raising: Arc<Mutex<()>>,
     tails: TailCache,
+    missing_topics: MissingTopics,
     pub(crate) contact: watch::Sender<Contact>,
     next_stream: AtomicU64,
     next_partition: AtomicU64,

@@ -1,5 +1,6 @@
 //! What is wrong with the broker, why, and what to do.
 
+mod missing_topics;
 mod reason;
 
 use std::ops::Range;
@@ -10,6 +11,7 @@ use headwater_core::metadata::{Image, Partition};
 use headwater_record::Offset;
 use parking_lot::Mutex;
 
+pub(crate) use missing_topics::MissingTopics;
 pub use reason::FindingReason;
 
 const TOPICS_NAMED_MAX: usize = 8;

@@ -54,6 +54,7 @@ impl Metadata {
             default_namespace: "default".to_owned(),
             partitions: 1,
             replication_factor: None,
+            assignments: Vec::new(),
             config: TopicConfig::default(),
             create_time_ms: 0,
         }));

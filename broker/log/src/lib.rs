@@ -56,7 +56,7 @@ pub use journal::{Checkpoint, Journal, JournalLimits, JournalReport};
 pub use local::LocalRetention;
 pub use log::Log;
 pub use marks::{CommitMark, MarkState, MarkStore};
-pub use producers::{ProducerCheck, highest_producer_id, producers_after};
+pub use producers::{ActiveProducer, ProducerCheck, highest_producer_id, producers_after};
 pub use recovery::{Cut, RecoveryReport};
 pub use sealed::{SealedSegment, SegmentContext};
 pub use seed::LogSeed;

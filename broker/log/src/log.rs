@@ -8,7 +8,7 @@ use crate::error::is_full;
 use crate::files::{self, APPEND_TIMES, STATE};
 use crate::jobs::{EpochJob, Run, SyncJob};
 use crate::limits::BATCH_BYTES_MAX;
-use crate::producers::{ProducerCheck, Producers};
+use crate::producers::{ActiveProducer, ProducerCheck, Producers};
 use crate::segment::Segment;
 use crate::shared::Shared;
 use crate::{DiskFile, LogError};
@@ -188,6 +188,11 @@ impl Log {
         let header = batch.header();
         self.producers
             .check(header, self.config.producers_max, now.wall_ms)
+    }
+
+    /// The producers that this log knows, in no particular order.
+    pub fn active_producers(&self) -> Vec<ActiveProducer> {
+        self.producers.active()
     }
 
     /// Frees the state of idle producers. Call it periodically.

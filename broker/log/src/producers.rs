@@ -70,6 +70,19 @@ pub fn producers_after(
     producers.encode()
 }
 
+/// A producer and its last batch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ActiveProducer {
+    /// The producer id.
+    pub id: i64,
+    /// The producer epoch.
+    pub epoch: i16,
+    /// The sequence of its last record.
+    pub last_sequence: i32,
+    /// The append time of its last batch, in milliseconds since the epoch.
+    pub append_time_ms: i64,
+}
+
 /// The highest producer id in the bytes of a `.producers` file; `None` if there is none, or they do not verify.
 pub fn highest_producer_id(snapshot: &[u8]) -> Option<i64> {
     let producers = Producers::decode(snapshot)?;
@@ -143,6 +156,16 @@ fn identity(header: &BatchHeader) -> Option<ProducerIdentity> {
 impl Producers {
     pub(crate) fn is_empty(&self) -> bool {
         self.by_id.is_empty()
+    }
+
+    pub(crate) fn active(&self) -> Vec<ActiveProducer> {
+        let active = |(id, producer): (&i64, &Producer)| ActiveProducer {
+            id: *id,
+            epoch: producer.epoch,
+            last_sequence: (producer.newest().next_sequence() - 1) & i32::MAX,
+            append_time_ms: producer.newest().append_time_ms,
+        };
+        self.by_id.iter().map(active).collect()
     }
 
     /// The state without the batches from `end` on.

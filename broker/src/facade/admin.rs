@@ -2,18 +2,20 @@
 
 use std::sync::Arc;
 
-use headwater_core::ids::{Revision, TopicId};
+use headwater_core::ids::{BrokerId, Revision, TopicId};
 use headwater_core::metadata::{
-    Command, CreateTopic, DeleteTopic, EffectiveConfig, Topic, TopicConfig, UpdateTopic,
+    Command, CreateTopic, DeleteTopic, EffectiveConfig, Image, Refused, Topic, TopicConfig,
+    UpdateTopic,
 };
-use headwater_core::names::TopicName;
 use headwater_core::replica::Outcome;
 use headwater_record::{Compression, Offset};
+use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{Broker, Route};
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
+use crate::limits::CONFLICT_RETRY_TIMEOUT;
 use crate::partition::shown::Published;
 
 /// A topic to be created.
@@ -24,6 +26,8 @@ pub struct TopicPlan {
     pub partitions: Option<u32>,
     /// `None` is the cluster's rule.
     pub replication_factor: Option<u32>,
+    /// The replicas of each partition. If it is empty, the cluster places them.
+    pub assignments: Vec<Vec<BrokerId>>,
     /// Settings that are not the defaults.
     pub config: TopicConfig,
 }
@@ -58,17 +62,23 @@ impl Broker {
         let name = self.topic_name("topic.name", &plan.name)?;
         self.authorize(principal, Action::Administer, Resource::Topic(&name))?;
         let partitions = plan.partitions.unwrap_or_else(|| self.default_partitions());
-        self.check_room(partitions as usize)?;
-        let command = Command::CreateTopic(CreateTopic {
-            id: TopicId(Uuid::new_v4()),
-            name: name.clone(),
-            default_namespace: self.settings.default_namespace.clone(),
-            partitions,
-            replication_factor: plan.replication_factor,
-            config: plan.config,
-            create_time_ms: self.clock.now().wall_ms,
-        });
-        self.change(&name, command, validate_only).await
+        let create = |image: &Image| {
+            // An existing topic is reported as such, even on a broker that is full.
+            if image.topic(&name).is_none() {
+                self.check_room(partitions as usize)?;
+            }
+            Ok(Command::CreateTopic(CreateTopic {
+                id: TopicId(Uuid::new_v4()),
+                name: name.clone(),
+                default_namespace: self.settings.default_namespace.clone(),
+                partitions,
+                replication_factor: plan.replication_factor,
+                assignments: plan.assignments.clone(),
+                config: plan.config.clone(),
+                create_time_ms: self.clock.now().wall_ms,
+            }))
+        };
+        self.change_topic(validate_only, create).await
     }
 
     /// The partitions of a new topic that asks for no number.
@@ -79,7 +89,7 @@ impl Broker {
             .map_or(own, |defaults| defaults.partitions)
     }
 
-    /// Changes a topic's settings or how many replicas it has, or grows it.
+    /// Changes a topic's settings or how many replicas it has, or grows it. Without a revision, concurrent changes all apply.
     pub async fn update_topic(
         &self,
         principal: &Principal,
@@ -92,7 +102,7 @@ impl Broker {
         .await
     }
 
-    /// The same for a change that depends on the topic.
+    /// The same for a change that depends on the topic. `edit` runs again whenever another change came first.
     pub async fn edit_topic(
         &self,
         principal: &Principal,
@@ -100,29 +110,77 @@ impl Broker {
         validate_only: bool,
         edit: impl Fn(&Topic) -> Result<TopicChange, BrokerError>,
     ) -> Result<Topic, BrokerError> {
-        let image = self.image();
-        let topic = self.topic(&image, principal, Action::Administer, name)?;
-        let change = edit(topic)?;
+        let update = |image: &Image| {
+            let topic = self.topic(image, principal, Action::Administer, name)?;
+            self.update_command(topic, &edit(topic)?)
+        };
+        self.change_topic(validate_only, update).await
+    }
+
+    fn update_command(&self, topic: &Topic, change: &TopicChange) -> Result<Command, BrokerError> {
         check_id(topic, &change.topic_id)?;
+        // The command carries all settings, so they must come from the revision that it expects.
+        let actual = topic.revision;
+        if let Some(expected) = change.revision.map(Revision).filter(|it| *it != actual) {
+            return Err(Refused::RevisionMismatch { expected, actual }.into());
+        }
         let wanted = change.partitions.unwrap_or_default() as usize;
         self.check_room(wanted.saturating_sub(topic.partitions.len()))?;
-        if change.replication_factor > Some(topic.replicas() as u32) {
+        // Clusters of older brokers cannot change it, but may be told what it is.
+        let replication_factor = change
+            .replication_factor
+            .filter(|it| !topic.has_factor(*it));
+        let smallest = topic.replication_factor.min(topic.replicas() as u32);
+        if replication_factor > Some(smallest) {
             self.check_reach("topic.replication_factor", topic)?;
         }
         let mut config = topic.config.clone();
         config.take(&change.settings, &change.config);
-        let command = Command::UpdateTopic(UpdateTopic {
+        Ok(Command::UpdateTopic(UpdateTopic {
             id: topic.id,
-            // What was read is what is changed: another change in between is not overwritten.
-            expected_revision: change.revision.map_or(topic.revision, Revision),
+            expected_revision: actual,
             partitions: change.partitions,
-            // Clusters of older brokers cannot change it, but may be told what it is.
-            replication_factor: change
-                .replication_factor
-                .filter(|asked| [topic.replication_factor, topic.replicas() as u32] != [*asked; 2]),
+            replication_factor,
+            assignments: Vec::new(),
             config,
-        });
-        self.change(&topic.name, command, validate_only).await
+        }))
+    }
+
+    /// Grows a topic to `count` partitions, which must be more than it has. `assignments` names the replicas of the new ones.
+    pub async fn add_partitions(
+        &self,
+        principal: &Principal,
+        name: &str,
+        count: u32,
+        assignments: Option<Vec<Vec<BrokerId>>>,
+        validate_only: bool,
+    ) -> Result<Topic, BrokerError> {
+        let update = |image: &Image| {
+            let topic = self.topic(image, principal, Action::Administer, name)?;
+            let present = topic.partitions.len();
+            let added = (count as usize).saturating_sub(present);
+            if added == 0 {
+                let message = format!("the topic already has {present} partitions; give more");
+                return Err(BrokerError::invalid("count", message));
+            }
+            if assignments
+                .as_ref()
+                .is_some_and(|given| given.len() != added)
+            {
+                let message = format!("give one for each of the {added} new partitions");
+                return Err(BrokerError::invalid("assignments", message));
+            }
+            self.check_room(added)?;
+            Ok(Command::UpdateTopic(UpdateTopic {
+                id: topic.id,
+                expected_revision: topic.revision,
+                partitions: Some(count),
+                replication_factor: None,
+                assignments: assignments.clone().unwrap_or_default(),
+                config: topic.config.clone(),
+            }))
+        };
+        self.change_topic(validate_only, update).await
     }
 
     /// Whether other brokers reach all records of a topic that is to get new replicas.
@@ -158,38 +216,74 @@ impl Broker {
         Err(BrokerError::invalid("topic.partitions", message))
     }
 
-    async fn change(
+    /// Creates or updates a topic, and returns it.
+    async fn change_topic(
         &self,
-        name: &TopicName,
-        command: Command,
         validate_only: bool,
+        build: impl Fn(&Image) -> Result<Command, BrokerError>,
     ) -> Result<Topic, BrokerError> {
-        let present = self.image();
-        let level = command.feature_level();
-        // Whoever asks for a newer setting gives up the way back to a version that does not know it.
-        let raise =
-            (level > present.feature_level()).then_some(Command::RaiseFeatureLevel { level });
-        let image = if validate_only {
-            let mut image = (*present).clone();
-            for command in raise.iter().chain([&command]) {
-                image.apply(command)?;
-            }
-            Arc::new(image)
-        } else {
-            if let Some(raise) = raise {
-                self.metadata.propose(raise).await?;
-            }
-            self.metadata.propose(command).await?;
-            self.metadata.carried_out().await;
-            self.image()
+        let (before, command) = self.submit(validate_only, build).await?;
+        let id = match &command {
+            Command::CreateTopic(CreateTopic { id, .. })
+            | Command::UpdateTopic(UpdateTopic { id, .. }) => *id,
+            other => unreachable!("{other:?} leaves no topic"),
         };
-        image
-            .topic(name)
-            .cloned()
-            .ok_or_else(|| BrokerError::TopicNotFound {
-                topic: name.to_string(),
-                nearest: Vec::new(),
-            })
+        if let Some(topic) = self.image().topic_by_id(id).filter(|_| !validate_only) {
+            return Ok(topic.clone());
+        }
+        // A change that succeeded is reported as such, even if the topic has been deleted since.
+        let image = preview(&before, &command)?;
+        let topic = image.topic_by_id(id).expect("the command was accepted");
+        Ok(topic.clone())
+    }
+
+    /// Builds a command from the image and proposes it, again if the topic changed in between. An error is never based on an
+    /// image that lacks earlier changes. Returns the command with its image, once partitions are open or closed.
+    async fn submit(
+        &self,
+        validate_only: bool,
+        build: impl Fn(&Image) -> Result<Command, BrokerError>,
+    ) -> Result<(Arc<Image>, Command), BrokerError> {
+        let deadline = Instant::now() + CONFLICT_RETRY_TIMEOUT;
+        let mut is_current = false;
+        loop {
+            let image = self.image();
+            let built = build(&image).and_then(|command| {
+                if validate_only || command.feature_level() > image.feature_level() {
+                    preview(&image, &command)?;
+                }
+                Ok(command)
+            });
+            match built {
+                Ok(command) if validate_only => return Ok((image, command)),
+                Ok(command) => match self.propose_at_level(command.clone()).await {
+                    Err(BrokerError::Metadata(
+                        Refused::RevisionMismatch { .. } | Refused::TopicNotFound { .. },
+                    )) if Instant::now() < deadline => {}
+                    Err(error) => return Err(error),
+                    Ok(()) => {
+                        self.metadata.carried_out().await;
+                        return Ok((image, command));
+                    }
+                },
+                Err(error @ (BrokerError::Denied { .. } | BrokerError::Name { .. })) => {
+                    return Err(error);
+                }
+                Err(error) if is_current => return Err(error),
+                Err(_) => self.metadata.catch_up().await,
+            }
+            is_current = true;
+        }
+    }
+
+    /// Raises the feature level first if the command needs that, which rules out a return to an older version.
+    pub(super) async fn propose_at_level(&self, command: Command) -> Result<(), BrokerError> {
+        let level = command.feature_level();
+        if level > self.image().feature_level() {
+            let raise = Command::RaiseFeatureLevel { level };
+            self.metadata.propose(raise).await?;
+        }
+        self.metadata.propose(command).await.map(drop)
     }
 
     /// Deletes a topic. Its records cannot be read when this returns; its files go soon after.
@@ -199,22 +293,17 @@ impl Broker {
         name: &str,
         topic_id: &str,
     ) -> Result<(), BrokerError> {
-        let image = self.image();
-        let topic = self.topic(&image, principal, Action::Administer, name)?;
-        check_id(topic, topic_id)?;
-        // Objects that were put there before tier.url was taken away go when it is back.
-        let has_objects = topic
-            .partitions
-            .iter()
-            .any(|partition| partition.tier.is_some());
-        self.metadata
-            .propose(Command::DeleteTopic(DeleteTopic {
+        let delete = |image: &Image| {
+            let topic = self.topic(image, principal, Action::Administer, name)?;
+            check_id(topic, topic_id)?;
+            // Objects that were put there before tier.url was taken away go when it is back.
+            let has_objects = topic.partitions.iter().any(|it| it.tier.is_some());
+            Ok(Command::DeleteTopic(DeleteTopic {
                 id: topic.id,
                 tiered: self.tier.is_some() || has_objects,
             }))
-            .await?;
-        self.metadata.carried_out().await;
-        Ok(())
+        };
+        self.submit(false, delete).await.map(drop)
     }
 
     /// One topic.
@@ -280,6 +369,15 @@ impl Broker {
             }),
         }
     }
+}
+
+/// The image after a command, at the feature level that the command needs.
+fn preview(image: &Image, command: &Command) -> Result<Image, Refused> {
+    let mut image = image.clone();
+    let level = command.feature_level();
+    image.apply(&Command::RaiseFeatureLevel { level })?;
+    image.apply(command)?;
+    Ok(image)
 }
 
 /// Whether a topic is the one that was asked for by its id, if it was.

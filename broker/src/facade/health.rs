@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{CleanupPolicy, EffectiveConfig, KAFKA_LEVEL, Topic};
+use headwater_core::names::TopicName;
 use headwater_settings::show_size;
 use headwater_tier::Damage;
 
@@ -65,6 +66,7 @@ impl Broker {
         findings.extend(self.other_defaults());
         findings.extend(self.not_compacted());
         findings.extend(self.groups.findings());
+        findings.extend(self.missing_topics());
         if let Some(retired) = self.retired() {
             let node_name = self.settings.node_name.clone();
             findings.push(Finding::new(Reason::BrokerRetired, node_name, retired));
@@ -76,6 +78,22 @@ impl Broker {
         }
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         findings
+    }
+
+    /// Reports that a client expected this topic to be created automatically.
+    pub(crate) fn report_missing_topic(&self, name: &TopicName) {
+        let (image, now_ms) = (self.image(), self.clock.now().monotonic_ms);
+        let exists = |name: &TopicName| image.topic(name).is_some();
+        if let Some(finding) = self.shared.missing_topics.record(name, now_ms, exists) {
+            let (reason, remedy) = (finding.reason.name(), finding.remedy);
+            tracing::warn!(reason, remedy, "{}", finding.message);
+        }
+    }
+
+    fn missing_topics(&self) -> Vec<Finding> {
+        let (image, now_ms) = (self.image(), self.clock.now().monotonic_ms);
+        let exists = |name: &TopicName| image.topic(name).is_some();
+        self.shared.missing_topics.findings(now_ms, exists)
     }
 
     /// False if the metadata here may be stale. The session also expires when a hung disk freezes the quorum's status.

@@ -19,6 +19,10 @@ impl Broker {
         validate_only: bool,
     ) -> Result<Plan, BrokerError> {
         self.authorize(principal, Action::Administer, Resource::Cluster)?;
+        if !validate_only {
+            // A plan leaves out what is already so, which a stale image would get wrong.
+            self.metadata.catch_up().await;
+        }
         let image = self.image();
         // A tier on a lost disk is lost with it.
         let keeps_tier = !matches!(operation, Operation::Replace { .. });

@@ -164,6 +164,9 @@ findings! {
     TopicNotCompacted "TOPIC_NOT_COMPACTED" Info,
         "A topic with `cleanup_policy` `compact` exceeds 10 GiB. Compaction is not implemented.",
         "provide disk space, or set cleanup_policy to compact_and_delete to apply retention";
+    TopicMissing "TOPIC_MISSING" Warning,
+        "A Kafka client expects a topic to be created on first use, and `topics.auto_create` is off. Clears when the topic exists, or 6 minutes after the last request.",
+        "create the topic with `headwater topic create`, or set topics.auto_create to true, which is Kafka's default";
     GroupStuck "GROUP_STUCK" Warning,
         "A consumer group has members and lag, but made no progress in a partition for 5 minutes.",
         "check the log of the member that `headwater group describe` names; restart it if it hangs";

@@ -13,6 +13,7 @@ use headwater_proto::internal::v1::finding_service_server::FindingServiceServer;
 use headwater_proto::internal::v1::member_service_server::MemberServiceServer;
 use headwater_proto::internal::v1::peer_service_server::PeerServiceServer;
 use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
+use headwater_proto::internal::v1::replica_service_server::ReplicaServiceServer;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
 use headwater_proto::v1::tier_service_server::TierServiceServer;
@@ -179,6 +180,7 @@ fn services_of(broker: Arc<Broker>, unserved: watch::Receiver<bool>) -> Routes {
         .add_service(reads)
         .add_service(TierServiceServer::new(service.clone()))
         .add_service(FindingServiceServer::new(service.clone()))
+        .add_service(ReplicaServiceServer::new(service.clone()))
         .add_service(MemberServiceServer::new(service.clone()))
         .add_service(Uncopied(forwarded))
         .add_service(Uncopied(Arc::new(leaders)))

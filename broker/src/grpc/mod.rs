@@ -24,6 +24,7 @@ mod peer;
 mod producer;
 mod quorum;
 mod quorum_status;
+mod replicas;
 pub(crate) mod server;
 mod status;
 mod stream;
@@ -36,6 +37,7 @@ mod uncopied;
 use std::sync::Arc;
 
 pub(crate) use direct::answer;
+pub(crate) use quorum_status::QuorumView;
 pub(crate) use status::refused;
 pub(crate) use uncopied::{Calls, Uncopied};
 

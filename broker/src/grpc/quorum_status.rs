@@ -1,6 +1,7 @@
 //! Reports the quorum as the best informed broker sees it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_core::ids::BrokerId;
@@ -11,6 +12,48 @@ use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use super::Service;
 use super::fan_out::Responses;
 use crate::auth::Principal;
+use crate::facade::Broker;
+use crate::limits::REPORT_TIMEOUT;
+
+/// The quorum as its leader sees it, or else the best informed broker.
+pub(crate) struct QuorumView {
+    pub(crate) leader: Option<BrokerId>,
+    pub(crate) term: u64,
+    pub(crate) voters: BTreeMap<BrokerId, VoterView>,
+}
+
+/// Each field is `None` if the leader does not know it.
+#[derive(Default)]
+pub(crate) struct VoterView {
+    /// The time since its last response to the leader.
+    pub(crate) silent_ms: Option<i64>,
+    /// Committed entries that it lacks.
+    pub(crate) lag: Option<i64>,
+}
+
+impl Broker {
+    /// Asks all brokers, since only the leader knows the progress of the voters.
+    pub(crate) async fn quorum_view(self: &Arc<Self>) -> QuorumView {
+        let service = Service {
+            broker: self.clone(),
+        };
+        let principal = Principal::anonymous();
+        let view = service.quorum_status(&principal, REPORT_TIMEOUT).await;
+        let voter = |id: &i32| {
+            let progress = view.progress.iter().find(|it| it.broker_id == *id);
+            let voter = progress.map(|progress| VoterView {
+                silent_ms: progress.last_contact_ms,
+                lag: progress.lag_entries,
+            });
+            (BrokerId(*id as u32), voter.unwrap_or_default())
+        };
+        QuorumView {
+            leader: u32::try_from(view.leader).ok().map(BrokerId),
+            term: view.term as u64,
+            voters: view.voters.iter().map(voter).collect(),
+        }
+    }
+}
 
 impl Service {
     pub(super) async fn quorum_status(

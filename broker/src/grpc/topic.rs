@@ -302,6 +302,7 @@ fn plan(topic: Option<v1::Topic>) -> Result<TopicPlan, BrokerError> {
     Ok(TopicPlan {
         partitions: count("topic.partitions", topic.partitions)?,
         replication_factor: count("topic.replication_factor", topic.replication_factor)?,
+        assignments: Vec::new(),
         config: config(topic.config.unwrap_or_default())?,
         name: topic.name,
     })

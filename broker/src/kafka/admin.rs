@@ -1,32 +1,37 @@
-//! Topics: `CreateTopics`, `DeleteTopics`, `CreatePartitions`.
+//! `CreateTopics` and `CreatePartitions`. Each check comes in Kafka's order, since clients act on the first error.
 
-use headwater_core::metadata::Topic;
+use std::collections::HashMap;
+
+use headwater_core::metadata::{Refused, Topic};
+use headwater_core::names::TopicName;
+use headwater_kafka::Str;
 use headwater_kafka::messages::create_partitions::{
     CreatePartitionsTopic, CreatePartitionsTopicResult,
 };
 use headwater_kafka::messages::create_topics::{
     CreatableTopic, CreatableTopicConfigs, CreatableTopicResult,
 };
-use headwater_kafka::messages::delete_topics::{DeletableTopicResult, DeleteTopicState};
 use headwater_kafka::messages::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
-    DeleteTopicsRequest, DeleteTopicsResponse,
 };
 
-use super::error::told;
-use super::{Caller, configs, names, settings};
-use crate::auth::Action;
+use super::error::{told, told_or_unknown};
+use super::{Caller, assignments, configs, distinct, names, repeated, settings};
+use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
-use crate::facade::{TopicChange, TopicPlan};
-
-const ASSIGNMENTS: &str = "the cluster places replicas itself: give a number instead";
+use crate::facade::TopicPlan;
 
 /// Creates topics. Each can be used when this returns.
 pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> CreateTopicsResponse {
     let mut topics = Vec::new();
-    for asked in request.topics {
+    let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
+    let similar = similar_names(caller);
+    for asked in distinct(request.topics, |topic| topic.name.clone()) {
         let name = asked.name.clone();
-        let created = create_one(caller, asked, request.validate_only).await;
+        let created = match repeated.contains(&name) {
+            true => Err(repeated_name(&name)),
+            false => create_one(caller, asked, &similar, request.validate_only).await,
+        };
         topics.push(match created {
             Ok(topic) => {
                 let configs =
@@ -52,6 +57,7 @@ pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> Cre
                     name,
                     error_code,
                     error_message,
+                    configs: Some(Vec::new()),
                     ..Default::default()
                 }
             }
@@ -63,29 +69,88 @@ pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> Cre
     }
 }
 
+fn repeated_name(name: &Str) -> BrokerError {
+    BrokerError::invalid(
+        "topics",
+        format!("{name} appears more than once; name it once"),
+    )
+}
+
+/// The topics with `.` or `_` in their names, by the name with `_` for both. Kafka's metrics cannot tell those apart.
+fn similar_names(caller: &Caller) -> HashMap<String, TopicName> {
+    let image = caller.broker.image();
+    let shown = image
+        .topics()
+        .map(|it| (names::shown(caller, &it.name), &it.name));
+    let ambiguous = shown.filter(|(shown, _)| shown.contains(['.', '_']));
+    ambiguous
+        .map(|(shown, name)| (shown.replace('.', "_"), name.clone()))
+        .collect()
+}
+
+fn new_name(
+    caller: &Caller,
+    given: &str,
+    similar: &HashMap<String, TopicName>,
+) -> Result<TopicName, BrokerError> {
+    if given == names::METADATA_TOPIC {
+        let message = format!("{given} is reserved for the metadata log; choose another name");
+        return Err(BrokerError::invalid("name", message));
+    }
+    let (broker, image) = (&caller.broker, caller.broker.image());
+    let name = names::meant(caller, &image, given)?;
+    broker.authorize(
+        &caller.principal,
+        Action::Administer,
+        Resource::Topic(&name),
+    )?;
+    if let Some(topic) = image.topic(&name) {
+        return Err(Refused::TopicExists { name, id: topic.id }.into());
+    }
+    match similar
+        .get(&given.replace('.', "_"))
+        .filter(|other| **other != name)
+    {
+        Some(other) => Err(BrokerError::SimilarTopicName {
+            name: given.to_owned(),
+            other: names::shown(caller, other),
+        }),
+        None => Ok(name),
+    }
+}
+
 async fn create_one(
     caller: &Caller,
     asked: CreatableTopic,
+    similar: &HashMap<String, TopicName>,
     validate_only: bool,
 ) -> Result<Topic, BrokerError> {
-    if !asked.assignments.is_empty() {
-        return Err(BrokerError::invalid("assignments", ASSIGNMENTS));
+    let name = new_name(caller, &asked.name, similar)?.to_string();
+    if let Some(config) = asked.configs.iter().find(|config| config.value.is_none()) {
+        let problem = "is null; give a value, or leave it out".to_owned();
+        let name = config.name.to_string();
+        return Err(BrokerError::Setting { name, problem });
     }
-    // -1 leaves it to the cluster.
-    let count = |field, number: i32| match number {
-        -1 => Ok(None),
-        _ => u32::try_from(number)
-            .map(Some)
-            .map_err(|_| BrokerError::invalid(field, format!("{number} is no number of them"))),
-    };
     let given = asked.configs.iter();
     let given = given.map(|config| (&*config.name, config.value.as_deref()));
-    let plan = TopicPlan {
-        name: names::meant(caller, &caller.broker.image(), &asked.name)?.to_string(),
-        partitions: count("num_partitions", asked.num_partitions)?,
-        replication_factor: count("replication_factor", asked.replication_factor.into())?,
+    let mut plan = TopicPlan {
+        name,
+        partitions: None,
+        replication_factor: None,
+        assignments: Vec::new(),
         config: settings::read(caller, given)?,
     };
+    if asked.assignments.is_empty() {
+        plan.replication_factor = count("replication_factor", asked.replication_factor.into())?;
+        plan.partitions = count("num_partitions", asked.num_partitions)?;
+    } else if (asked.num_partitions, asked.replication_factor) == (-1, -1) {
+        let lists = assignments::by_index(&asked.assignments)?;
+        plan.partitions = Some(lists.len() as u32);
+        plan.assignments = assignments::of_new_partitions(caller, &lists)?.unwrap_or_default();
+    } else {
+        let message = "with assignments, set num_partitions and replication_factor to -1";
+        return Err(BrokerError::invalid("topics", message));
+    }
     let principal = &caller.principal;
     caller
         .broker
@@ -93,46 +158,17 @@ async fn create_one(
         .await
 }
 
-/// Deletes topics, by name or by id.
-pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> DeleteTopicsResponse {
-    let by_name = request
-        .topic_names
-        .into_iter()
-        .map(|name| DeleteTopicState {
-            name: Some(name),
-            ..Default::default()
-        });
-    let mut responses = Vec::new();
-    for asked in request.topics.into_iter().chain(by_name) {
-        let deleted = delete_one(caller, &asked).await;
-        let (error_code, error_message) = match &deleted {
-            Ok(()) => (0, None),
-            Err(error) => told(caller, error),
-        };
-        responses.push(DeletableTopicResult {
-            name: asked.name,
-            topic_id: asked.topic_id,
-            error_code,
-            error_message,
-        });
+/// -1 leaves the number to the cluster.
+fn count(field: &str, number: i32) -> Result<Option<u32>, BrokerError> {
+    match number {
+        -1 => Ok(None),
+        1.. => Ok(Some(number as u32)),
+        _ => {
+            let message =
+                format!("{number} is not positive; give at least 1, or -1 for the default");
+            Err(BrokerError::invalid(field, message))
+        }
     }
-    DeleteTopicsResponse {
-        responses,
-        ..Default::default()
-    }
-}
-
-async fn delete_one(caller: &Caller, asked: &DeleteTopicState) -> Result<(), BrokerError> {
-    let image = caller.broker.image();
-    let topic = match &asked.name {
-        Some(name) => names::topic(caller, &image, Action::Administer, name)?,
-        None => names::topic_by_id(caller, &image, asked.topic_id)?,
-    };
-    let (principal, id) = (&caller.principal, topic.id.to_string());
-    caller
-        .broker
-        .delete_topic(principal, topic.name.as_str(), &id)
-        .await
 }
 
 /// Adds partitions to topics.
@@ -141,11 +177,15 @@ pub(super) async fn grow(
     request: CreatePartitionsRequest,
 ) -> CreatePartitionsResponse {
     let mut results = Vec::new();
-    for asked in request.topics {
-        let grown = grow_one(caller, &asked, request.validate_only).await;
+    let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
+    for asked in distinct(request.topics, |topic| topic.name.clone()) {
+        let grown = match repeated.contains(&asked.name) {
+            true => Err(repeated_name(&asked.name)),
+            false => grow_one(caller, &asked, request.validate_only).await,
+        };
         let (error_code, error_message) = match &grown {
             Ok(()) => (0, None),
-            Err(error) => told(caller, error),
+            Err(error) => told_or_unknown(caller, error),
         };
         results.push(CreatePartitionsTopicResult {
             name: asked.name,
@@ -164,37 +204,18 @@ async fn grow_one(
     asked: &CreatePartitionsTopic,
     validate_only: bool,
 ) -> Result<(), BrokerError> {
-    if asked
-        .assignments
-        .as_ref()
-        .is_some_and(|assignments| !assignments.is_empty())
-    {
-        return Err(BrokerError::invalid("assignments", ASSIGNMENTS));
-    }
-    let image = caller.broker.image();
+    let (broker, image) = (&caller.broker, caller.broker.image());
     let topic = names::topic(caller, &image, Action::Administer, &asked.name)?;
-    let present = topic.partitions.len();
-    let wanted = u32::try_from(asked.count).ok();
-    let wanted = wanted
-        .filter(|count| *count as usize > present)
-        .ok_or_else(|| {
-            let message = format!(
-                "{} partitions are no more than the {present} there are",
-                asked.count
-            );
-            BrokerError::invalid("count", message)
-        })?;
-    let change = TopicChange {
-        name: topic.name.to_string(),
-        topic_id: topic.id.to_string(),
-        revision: None,
-        partitions: Some(wanted),
-        replication_factor: None,
-        config: Default::default(),
-        settings: Vec::new(),
+    let count = u32::try_from(asked.count).unwrap_or(0);
+    // A count that adds nothing is reported before faults of the assignments.
+    let assignments = match &asked.assignments {
+        Some(given) if count as usize > topic.partitions.len() => {
+            let lists: Vec<_> = given.iter().map(|it| it.broker_ids.as_slice()).collect();
+            assignments::of_new_partitions(caller, &lists)?
+        }
+        _ => None,
     };
-    let changed = caller
-        .broker
-        .update_topic(&caller.principal, change, validate_only);
-    changed.await.map(drop)
+    let (principal, name) = (&caller.principal, topic.name.as_str());
+    let grown = broker.add_partitions(principal, name, count, assignments, validate_only);
+    grown.await.map(drop)
 }

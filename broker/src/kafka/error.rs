@@ -47,11 +47,16 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::StorageFull
         | Reason::Draining => Code::NotEnoughReplicas,
         Reason::OutcomeUnknown => Code::NotEnoughReplicasAfterAppend,
-        Reason::QuorumLost | Reason::ChangeUnknown => Code::RequestTimedOut,
+        // Kafka requests carry no revision, so a mismatch means that the retries ran out of time.
+        Reason::QuorumLost | Reason::ChangeUnknown | Reason::RevisionMismatch => {
+            Code::RequestTimedOut
+        }
         Reason::TopicExists | Reason::TopicIdUsed => Code::TopicAlreadyExists,
         Reason::PartitionsShrink => Code::InvalidPartitions,
         Reason::NotEnoughBrokers => Code::InvalidReplicationFactor,
-        Reason::LimitExceeded => Code::PolicyViolation,
+        Reason::LimitExceeded | Reason::FeatureLevelTooLow | Reason::FeatureLevelUnknown => {
+            Code::PolicyViolation
+        }
         Reason::StorageFailed | Reason::ReadFailed => Code::KafkaStorageError,
         Reason::OffsetOutOfRange => Code::OffsetOutOfRange,
         Reason::DataLoss | Reason::TierManifestDamaged => Code::CorruptMessage,
@@ -81,7 +86,6 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
             _ => Code::ClusterAuthorizationFailed,
         },
         Reason::OffsetMismatch
-        | Reason::RevisionMismatch
         | Reason::TierNotConfigured
         | Reason::ClusterNotFormed
         | Reason::ClusterAlreadyFormed
@@ -91,8 +95,6 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::DisruptionUnsafe
         | Reason::BrokerEpochStale
         | Reason::BrokerTooOld
-        | Reason::FeatureLevelTooLow
-        | Reason::FeatureLevelUnknown
         | Reason::NodeNameTaken
         | Reason::NotTheFirstStorage
         | Reason::NotRestoredFrom
@@ -133,6 +135,8 @@ fn of_field(error: &BrokerError) -> ErrorCode {
             ErrorCode::InvalidPartitions
         }
         (_, Some("replication_factor")) => ErrorCode::InvalidReplicationFactor,
+        (_, Some("assignments")) => ErrorCode::InvalidReplicaAssignment,
+        (_, Some("topic.partitions")) => ErrorCode::PolicyViolation,
         (_, Some("before_offset")) => ErrorCode::OffsetOutOfRange,
         _ => ErrorCode::InvalidRequest,
     }
@@ -146,6 +150,24 @@ fn of_group(refusal: &Refusal) -> Option<ErrorCode> {
         Refusal::TooManyMembers { .. } => Some(ErrorCode::GroupMaxSizeReached),
         Refusal::MetadataTooLong { .. } => Some(ErrorCode::OffsetMetadataTooLarge),
         _ => None,
+    }
+}
+
+/// The error code and the error message of an entry in a response.
+pub(super) type Failure = (i16, Option<Str>);
+
+/// An error that only Kafka's protocol has.
+pub(super) fn failure(code: ErrorCode, message: impl Into<Str>) -> Failure {
+    (code.into(), Some(message.into()))
+}
+
+/// The same as [`told`] for APIs in which Kafka does not validate topic names: an invalid one is merely unknown.
+pub(super) fn told_or_unknown(caller: &Caller, error: &BrokerError) -> Failure {
+    match (error, told(caller, error)) {
+        (BrokerError::Name { .. }, (_, message)) => {
+            (ErrorCode::UnknownTopicOrPartition.into(), message)
+        }
+        (_, failure) => failure,
     }
 }
 

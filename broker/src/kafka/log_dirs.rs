@@ -1,27 +1,25 @@
-//! What is on this broker's disk, and less of it: `DescribeLogDirs` and `DeleteRecords`.
+//! `DescribeLogDirs`: the data directory and the local size of each replica.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::Topic;
-use headwater_kafka::Str;
-use headwater_kafka::messages::delete_records::{
-    DeleteRecordsPartition, DeleteRecordsPartitionResult, DeleteRecordsTopicResult,
-};
+use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::describe_log_dirs::{
-    DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic,
+    DescribableLogDirTopic, DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic,
 };
-use headwater_kafka::messages::{
-    DeleteRecordsRequest, DeleteRecordsResponse, DescribeLogDirsRequest, DescribeLogDirsResponse,
-};
-use headwater_record::Offset;
+use headwater_kafka::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse};
 
 use super::error::told;
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
-use crate::error::BrokerError;
+use crate::facade::LogDir;
 
-/// The data directory, and what partitions take of it. What is in the tier alone does not count.
-pub(super) fn describe(
+/// The requested partitions by topic; `None` means all.
+type Selection = Option<BTreeMap<String, BTreeSet<i32>>>;
+
+/// A client that sees the cluster as one broker gets a directory for each real broker.
+pub(super) async fn describe(
     caller: &Caller,
     request: DescribeLogDirsRequest,
 ) -> DescribeLogDirsResponse {
@@ -32,100 +30,76 @@ pub(super) fn describe(
             ..Default::default()
         };
     }
-    let asked = request.topics.map(|topics| {
-        let topics = topics.into_iter();
-        let topics = topics.map(|asked| (asked.topic.to_string(), asked.partitions));
-        topics.collect::<BTreeMap<_, _>>()
-    });
-    let topics = broker.list_topics(principal, "", "", usize::MAX);
-    let topics = topics.iter().filter_map(|topic| {
+    let selection = request.topics.map(by_topic);
+    let mut results = Vec::new();
+    if caller.sees_one() {
+        for (id, dir) in broker.all_log_dirs().await {
+            let mut result = match dir {
+                Some(dir) => described(caller, &dir, &selection),
+                None => DescribeLogDirsResult {
+                    error_code: ErrorCode::KafkaStorageError.into(),
+                    ..Default::default()
+                },
+            };
+            // Clients use the path as a key, and brokers often have the same one.
+            result.log_dir = format!("broker-{id}:{}", result.log_dir).into();
+            results.push(result);
+        }
+    } else {
+        results.push(described(caller, &broker.log_dir(), &selection));
+    }
+    DescribeLogDirsResponse {
+        results,
+        ..Default::default()
+    }
+}
+
+fn by_topic(topics: Vec<DescribableLogDirTopic>) -> BTreeMap<String, BTreeSet<i32>> {
+    let mut selection: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
+    for topic in topics {
+        let partitions = selection.entry(topic.topic.to_string()).or_default();
+        partitions.extend(topic.partitions);
+    }
+    selection
+}
+
+fn described(caller: &Caller, dir: &LogDir, selection: &Selection) -> DescribeLogDirsResult {
+    let (broker, image) = (&caller.broker, caller.broker.image());
+    let of_topic = |topic: &Topic| {
         let name = names::shown(caller, &topic.name);
-        let wanted = match &asked {
-            Some(asked) => Some(asked.get(&name)?),
+        let wanted = match selection {
+            Some(selection) => Some(selection.get(&name)?),
             None => None,
         };
-        let sizes = sizes(caller, topic);
-        let partitions =
-            sizes.filter(|size| wanted.is_none_or(|wanted| wanted.contains(&size.partition_index)));
-        Some(DescribeLogDirsTopic {
-            partitions: partitions.collect(),
-            name: name.into(),
-        })
-    });
-    let space = broker.storage.space();
-    let directory = DescribeLogDirsResult {
-        log_dir: broker.settings.data_dir.display().to_string().into(),
-        topics: topics.collect(),
-        total_bytes: space.total_bytes as i64,
-        usable_bytes: space.free_bytes as i64,
-        ..Default::default()
+        let is_wanted = |it: &DescribeLogDirsPartition| {
+            wanted.is_none_or(|wanted| wanted.contains(&it.partition_index))
+        };
+        let partitions: Vec<_> = sizes(dir, topic.id).filter(is_wanted).collect();
+        let name = name.into();
+        (!partitions.is_empty()).then_some(DescribeLogDirsTopic { name, partitions })
     };
-    DescribeLogDirsResponse {
-        results: vec![directory],
+    let is_visible =
+        |topic: &&Topic| broker.may_describe(&caller.principal, Resource::Topic(&topic.name));
+    DescribeLogDirsResult {
+        log_dir: dir.path.clone().into(),
+        topics: image
+            .topics()
+            .filter(is_visible)
+            .filter_map(of_topic)
+            .collect(),
+        total_bytes: dir.total_bytes as i64,
+        usable_bytes: dir.free_bytes as i64,
         ..Default::default()
     }
 }
 
-fn sizes(caller: &Caller, topic: &Topic) -> impl Iterator<Item = DescribeLogDirsPartition> {
-    (0..topic.partitions.len()).filter_map(|index| {
-        let published = caller.broker.published(topic, index)?;
-        Some(DescribeLogDirsPartition {
-            partition_index: index as i32,
-            partition_size: published.size_bytes as i64,
+fn sizes(dir: &LogDir, topic: TopicId) -> impl Iterator<Item = DescribeLogDirsPartition> {
+    let all = topic.partition(PartitionIdx(0))..=topic.partition(PartitionIdx(u32::MAX));
+    dir.sizes
+        .range(all)
+        .map(|(key, bytes)| DescribeLogDirsPartition {
+            partition_index: key.index as i32,
+            partition_size: *bytes as i64,
             ..Default::default()
         })
-    })
-}
-
-/// Moves the starts of logs.
-pub(super) async fn delete_records(
-    caller: &Caller,
-    request: DeleteRecordsRequest,
-) -> DeleteRecordsResponse {
-    let mut topics = Vec::new();
-    for asked in request.topics {
-        let mut partitions = Vec::new();
-        for partition in asked.partitions {
-            let (low_watermark, error_code) = match delete(caller, &asked.name, &partition).await {
-                Ok(start) => (start.to_i64(), 0),
-                Err(error) => (-1, told(caller, &error).0),
-            };
-            partitions.push(DeleteRecordsPartitionResult {
-                partition_index: partition.partition_index,
-                low_watermark,
-                error_code,
-            });
-        }
-        topics.push(DeleteRecordsTopicResult {
-            name: asked.name,
-            partitions,
-        });
-    }
-    DeleteRecordsResponse {
-        topics,
-        ..Default::default()
-    }
-}
-
-async fn delete(
-    caller: &Caller,
-    topic: &Str,
-    asked: &DeleteRecordsPartition,
-) -> Result<Offset, BrokerError> {
-    // -1 is the high watermark.
-    let before = match asked.offset {
-        -1 => None,
-        offset => Some(Offset::from_i64(offset).ok_or_else(|| {
-            BrokerError::invalid(
-                "before_offset",
-                format!("{offset} is negative; -1 means all records"),
-            )
-        })?),
-    };
-    let (broker, principal) = (&caller.broker, &caller.principal);
-    let topic = names::meant(caller, &broker.image(), topic)?;
-    let partition = asked.partition_index;
-    broker
-        .delete_records(principal, topic.as_str(), partition, before)
-        .await
 }

@@ -1,5 +1,7 @@
 //! `Metadata` and `DescribeCluster`: who leads what, and where to connect.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Image, Partition, Topic};
 use headwater_kafka::messages::describe_cluster::DescribeClusterBroker;
@@ -11,9 +13,12 @@ use headwater_kafka::messages::{
 };
 use headwater_kafka::{ErrorCode, Str};
 use headwater_record::LeaderEpoch;
+use uuid::Uuid;
 
+use super::acls::{cluster_operations, topic_operations};
 use super::address::Address;
-use super::error::told;
+use super::assignments::broker_ids;
+use super::error::{failure, told};
 use super::fetch::epoch;
 use super::{Caller, distinct, names};
 use crate::auth::{Action, Resource};
@@ -24,6 +29,13 @@ use crate::peers::KAFKA_LISTENER;
 /// The number of the one broker that clients know who reach the cluster by one address. The same from each real broker, so
 /// that nothing changes when a connection leads to another one.
 const DOOR: i32 = 0;
+
+/// The first version of `Metadata` in which Kafka accepts topic ids.
+const TOPIC_IDS_VERSION: i16 = 12;
+
+/// The endpoint types of `DescribeCluster`.
+const BROKERS: i8 = 1;
+const CONTROLLERS: i8 = 2;
 
 impl Caller {
     /// The number under which the client knows this broker.
@@ -53,19 +65,35 @@ impl Caller {
         }
     }
 
-    /// The brokers that serve, and where the client reaches them.
-    fn brokers(&self) -> Vec<(i32, Address)> {
+    /// The brokers, and where the client reaches them.
+    fn brokers(&self, include_fenced: bool) -> Vec<DescribeClusterBroker> {
+        let entry = |broker_id, address: Address| DescribeClusterBroker {
+            broker_id,
+            host: address.host.into(),
+            port: address.port.into(),
+            ..Default::default()
+        };
         if self.sees_one() {
-            return vec![(DOOR, self.address.clone())];
+            return vec![entry(DOOR, self.address.clone())];
         }
         let image = self.broker.image();
         let own = self.broker.identity.broker_id;
-        let serve = image
-            .brokers()
-            .filter(|broker| !broker.fenced || broker.id == own);
-        let reached = serve
-            .filter_map(|broker| Some((broker.id.0 as i32, self.address_of(&image, broker.id)?)));
-        reached.collect()
+        let all = image.brokers().filter_map(|broker| {
+            Some(DescribeClusterBroker {
+                rack: (!broker.rack.is_empty()).then(|| broker.rack.clone().into()),
+                is_fenced: broker.fenced && broker.id != own,
+                ..entry(broker.id.0 as i32, self.address_of(&image, broker.id)?)
+            })
+        });
+        all.filter(|broker| include_fenced || !broker.is_fenced)
+            .collect()
+    }
+
+    /// The cluster's UUID as Kafka writes one: 22 characters of Base64.
+    fn cluster_id(&self) -> Str {
+        URL_SAFE_NO_PAD
+            .encode(self.broker.identity.cluster_id.0)
+            .into()
     }
 }
 
@@ -75,12 +103,24 @@ pub(super) async fn metadata(
     version: i16,
     request: MetadataRequest,
 ) -> MetadataResponse {
+    let with_operations = request.include_topic_authorized_operations;
     let mut topics = Vec::new();
     match request.topics {
         // In version 0 an empty list meant all.
         Some(asked) if version > 0 || !asked.is_empty() => {
-            for topic in distinct(asked, |topic| name_of(topic).ok_or(topic.topic_id)) {
-                topics.push(one(caller, topic, request.allow_auto_topic_creation).await);
+            let has_ids = asked.iter().any(|topic| !topic.topic_id.is_nil());
+            if has_ids && version >= TOPIC_IDS_VERSION {
+                // Kafka then ignores all names.
+                let ids = asked.iter().map(|topic| topic.topic_id);
+                let ids = distinct(ids.filter(|id| !id.is_nil()).collect(), |id| *id);
+                topics.extend(ids.into_iter().map(|id| by_id(caller, id)));
+            } else if has_ids || asked.iter().any(|topic| topic.name.is_none()) {
+                return rejected(version, asked);
+            } else {
+                let names = asked.into_iter().filter_map(|topic| topic.name);
+                for name in distinct(names.collect(), Str::clone) {
+                    topics.push(by_name(caller, name, request.allow_auto_topic_creation).await);
+                }
             }
         }
         _ => {
@@ -94,51 +134,77 @@ pub(super) async fn metadata(
             topics.extend(shown);
         }
     }
-    MetadataResponse {
-        brokers: caller
-            .brokers()
-            .into_iter()
-            .map(|(id, address)| MetadataResponseBroker {
-                node_id: id,
-                host: address.host.into(),
-                port: address.port.into(),
-                rack: None,
-            })
-            .collect(),
-        cluster_id: Some(caller.broker.identity.cluster_id.to_string().into()),
+    for topic in &mut topics {
+        let Some(name) = &topic.name else { continue };
+        topic.is_internal = names::is_internal(name);
+        if with_operations {
+            topic.topic_authorized_operations = topic_operations(caller, name);
+        }
+    }
+    let broker = |broker: DescribeClusterBroker| MetadataResponseBroker {
+        node_id: broker.broker_id,
+        host: broker.host,
+        port: broker.port,
+        rack: broker.rack,
+    };
+    let mut response = MetadataResponse {
+        brokers: caller.brokers(false).into_iter().map(broker).collect(),
+        cluster_id: Some(caller.cluster_id()),
         controller_id: caller.node_id(),
         topics,
+        ..Default::default()
+    };
+    if request.include_cluster_authorized_operations {
+        response.cluster_authorized_operations = cluster_operations(caller);
+    }
+    response
+}
+
+/// Kafka's response to a topic without a name, or to an id in a version that does not support ids.
+fn rejected(version: i16, asked: Vec<MetadataRequestTopic>) -> MetadataResponse {
+    let code = match version < TOPIC_IDS_VERSION {
+        true => ErrorCode::InvalidRequest,
+        false => ErrorCode::UnknownServerError,
+    };
+    let topic = |topic: MetadataRequestTopic| MetadataResponseTopic {
+        error_code: code.into(),
+        name: Some(topic.name.unwrap_or_default()),
+        topic_id: topic.topic_id,
+        ..Default::default()
+    };
+    MetadataResponse {
+        topics: asked.into_iter().map(topic).collect(),
         ..Default::default()
     }
 }
 
-/// `None` if the topic is asked for by its id. Java's client leaves the name empty then.
-fn name_of(asked: &MetadataRequestTopic) -> Option<Str> {
-    let is_meant = |name: &Str| !name.is_empty() || asked.topic_id.is_nil();
-    asked.name.clone().filter(is_meant)
+fn by_id(caller: &Caller, topic_id: Uuid) -> MetadataResponseTopic {
+    match names::topic_by_id(caller, &caller.broker.image(), topic_id) {
+        Ok(topic) => described(caller, topic, names::shown(caller, &topic.name).into()),
+        Err(_) => MetadataResponseTopic {
+            error_code: ErrorCode::UnknownTopicId.into(),
+            topic_id,
+            ..Default::default()
+        },
+    }
 }
 
 /// One topic, created if it is not there and may be.
-async fn one(
-    caller: &Caller,
-    asked: MetadataRequestTopic,
-    may_create: bool,
-) -> MetadataResponseTopic {
-    let image = caller.broker.image();
-    let Some(name) = name_of(&asked) else {
-        return match names::topic_by_id(caller, &image, asked.topic_id) {
-            Ok(topic) => described(caller, topic, names::shown(caller, &topic.name).into()),
-            Err(_) => MetadataResponseTopic {
-                error_code: ErrorCode::UnknownTopicId.into(),
-                topic_id: asked.topic_id,
-                ..Default::default()
-            },
-        };
-    };
-    let create = may_create && caller.broker.settings.topics.auto_create;
+async fn by_name(caller: &Caller, name: Str, wants_creation: bool) -> MetadataResponseTopic {
+    let (broker, image) = (&caller.broker, caller.broker.image());
+    let is_reserved = names::is_internal(&name) || &*name == names::METADATA_TOPIC;
     let topic = match names::topic(caller, &image, Action::Describe, &name) {
         Ok(topic) => Ok(topic.clone()),
-        Err(BrokerError::TopicNotFound { .. }) if create => created(caller, &name).await,
+        Err(error @ BrokerError::TopicNotFound { .. }) if wants_creation && !is_reserved => {
+            if broker.settings.topics.auto_create {
+                created(caller, &name).await
+            } else {
+                if let Ok(missing) = names::meant(caller, &image, &name) {
+                    broker.report_missing_topic(&missing);
+                }
+                Err(error)
+            }
+        }
         Err(error) => Err(error),
     };
     match topic {
@@ -159,6 +225,7 @@ async fn created(caller: &Caller, name: &str) -> Result<Topic, BrokerError> {
         name: name.clone(),
         partitions: None,
         replication_factor: None,
+        assignments: Vec::new(),
         config: Default::default(),
     };
     let created = broker.create_topic(principal, plan, false).await;
@@ -167,6 +234,7 @@ async fn created(caller: &Caller, name: &str) -> Result<Topic, BrokerError> {
 
 fn described(caller: &Caller, topic: &Topic, name: Str) -> MetadataResponseTopic {
     let partitions = topic.partitions.iter().zip(0..);
+    let image = caller.broker.image();
     let led = match caller.sees_one() {
         true => led_here,
         false => led,
@@ -175,14 +243,18 @@ fn described(caller: &Caller, topic: &Topic, name: Str) -> MetadataResponseTopic
         name: Some(name),
         topic_id: topic.id.0,
         partitions: partitions
-            .map(|(partition, index)| led(partition, index))
+            .map(|(partition, index)| led(&image, partition, index))
             .collect(),
         ..Default::default()
     }
 }
 
-fn led(partition: &Partition, partition_index: i32) -> MetadataResponsePartition {
-    let ids = |brokers: &[BrokerId]| brokers.iter().map(|broker| broker.0 as i32).collect();
+fn led(image: &Image, partition: &Partition, partition_index: i32) -> MetadataResponsePartition {
+    let replicas_where = |is_listed: &dyn Fn(&BrokerId) -> bool| {
+        let listed = partition.replicas.iter().filter(|id| is_listed(id));
+        listed.map(|id| id.0 as i32).collect()
+    };
+    let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
     // Without a leader there is no epoch to go by either.
     let (error_code, leader_id, leader_epoch) = match partition.leader {
         Some(leader) => (0, leader.0 as i32, partition.leader_epoch.0 as i32),
@@ -193,15 +265,19 @@ fn led(partition: &Partition, partition_index: i32) -> MetadataResponsePartition
         partition_index,
         leader_id,
         leader_epoch,
-        replica_nodes: ids(&partition.replicas),
-        isr_nodes: ids(&partition.isr),
-        offline_replicas: ids(&partition.offline),
+        replica_nodes: broker_ids(&partition.replicas),
+        isr_nodes: replicas_where(&|id| partition.isr.contains(id)),
+        offline_replicas: replicas_where(&|id| partition.offline.contains(id) || is_down(id)),
     }
 }
 
 /// The same for a client that knows one broker. Without epochs: whoever asks about them has to ask the true leader.
-fn led_here(partition: &Partition, partition_index: i32) -> MetadataResponsePartition {
-    let true_one = led(partition, partition_index);
+fn led_here(
+    image: &Image,
+    partition: &Partition,
+    partition_index: i32,
+) -> MetadataResponsePartition {
+    let true_one = led(image, partition, partition_index);
     let has_leader = partition.leader.is_some();
     MetadataResponsePartition {
         leader_id: if has_leader { DOOR } else { -1 },
@@ -219,28 +295,33 @@ pub(super) fn cluster(
     request: &DescribeClusterRequest,
 ) -> DescribeClusterResponse {
     let (broker, principal) = (&caller.broker, &caller.principal);
-    if let Err(error) = broker.authorize(principal, Action::Describe, Resource::Cluster) {
-        let (error_code, error_message) = told(caller, &error);
+    let allowed = broker.authorize(principal, Action::Describe, Resource::Cluster);
+    let failure = match request.endpoint_type {
+        BROKERS => allowed.err().map(|error| told(caller, &error)),
+        CONTROLLERS => Some(failure(
+            ErrorCode::MismatchedEndpointType,
+            "this is a broker, and there are no separate controllers; use bootstrap.servers",
+        )),
+        other => Some(failure(
+            ErrorCode::UnsupportedEndpointType,
+            format!("endpoint_type is {other}; give 1 for brokers"),
+        )),
+    };
+    if let Some((error_code, error_message)) = failure {
         return DescribeClusterResponse {
             error_code,
             error_message,
             ..Default::default()
         };
     }
-    DescribeClusterResponse {
-        endpoint_type: request.endpoint_type,
-        cluster_id: caller.broker.identity.cluster_id.to_string().into(),
+    let mut response = DescribeClusterResponse {
+        cluster_id: caller.cluster_id(),
         controller_id: caller.node_id(),
-        brokers: caller
-            .brokers()
-            .into_iter()
-            .map(|(id, address)| DescribeClusterBroker {
-                broker_id: id,
-                host: address.host.into(),
-                port: address.port.into(),
-                rack: None,
-            })
-            .collect(),
+        brokers: caller.brokers(request.include_fenced_brokers),
         ..Default::default()
+    };
+    if request.include_cluster_authorized_operations {
+        response.cluster_authorized_operations = cluster_operations(caller);
     }
+    response
 }

@@ -3,13 +3,18 @@
 //! `connection` carries requests and answers, `request` leads each of them to the file of its API, `error` has the codes, and
 //! `names` how topics are called here.
 
+mod acls;
 mod address;
 mod admin;
 mod alter_configs;
 mod answer;
+mod assignments;
 mod commits;
 mod configs;
 mod connection;
+mod delete_records;
+mod delete_topics;
+mod elections;
 mod error;
 mod fetch;
 mod groups;
@@ -20,6 +25,9 @@ mod names;
 mod offsets;
 mod pipeline;
 mod produce;
+mod producers;
+mod quorum;
+mod reassignments;
 mod request;
 mod settings;
 
@@ -60,6 +68,12 @@ fn distinct<T, K: Ord>(mut asked: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
     let mut seen = BTreeSet::new();
     asked.retain(|one| seen.insert(key(one)));
     asked
+}
+
+/// The keys that occur more than once. Kafka rejects such entries in requests that change topics.
+fn repeated<K: Ord + Clone>(keys: impl Iterator<Item = K>) -> BTreeSet<K> {
+    let mut seen = BTreeSet::new();
+    keys.filter(|key| !seen.insert(key.clone())).collect()
 }
 
 /// Serves until the broker is about to stop, then lets requests under way end.

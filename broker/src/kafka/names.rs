@@ -2,9 +2,11 @@
 //!
 //! Each topic has one name only. With two, members of a group that use both would each read all of it.
 
-use headwater_core::ids::TopicId;
+use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
+use headwater_kafka::{ErrorCode, Str};
+use headwater_log::PartitionKey;
 
 use uuid::Uuid;
 
@@ -12,6 +14,18 @@ use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 
 use super::Caller;
+use super::error::{Failure, failure};
+
+/// The name under which Kafka describes its metadata log.
+pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
+
+/// Whether Kafka keeps its own state in a topic of this name. Tools would take an ordinary topic for that state.
+pub(super) fn is_internal(name: &str) -> bool {
+    matches!(
+        name,
+        "__consumer_offsets" | "__transaction_state" | "__share_group_state"
+    )
+}
 
 /// The name that a Kafka client knows a topic by.
 pub(super) fn shown(caller: &Caller, topic: &TopicName) -> String {
@@ -41,6 +55,21 @@ pub(super) fn meant(caller: &Caller, image: &Image, name: &str) -> Result<TopicN
     let other = parse(namespace, rest).ok();
     let existing = other.filter(|other| image.topic(other).is_some());
     Ok(existing.unwrap_or(bare))
+}
+
+/// The key of a partition that exists and that the caller may see. The error is brief, since a request can repeat it often.
+pub(super) fn partition(topic: Option<&Topic>, index: i32) -> Result<PartitionKey, Failure> {
+    let unknown = |message| {
+        failure(
+            ErrorCode::UnknownTopicOrPartition,
+            Str::from_static(message),
+        )
+    };
+    let topic = topic.ok_or_else(|| unknown("the topic does not exist"))?;
+    let index = u32::try_from(index).ok();
+    let index = index.filter(|index| (*index as usize) < topic.partitions.len());
+    let index = index.ok_or_else(|| unknown("the topic has no such partition"))?;
+    Ok(topic.id.partition(PartitionIdx(index)))
 }
 
 /// A topic by its id.

@@ -5,12 +5,16 @@ use headwater_kafka::{Request, RequestHeader, Response};
 
 use super::answer::Answer;
 use super::{
-    Caller, admin, alter_configs, commits, configs, fetch, groups, log_dirs, members, metadata,
-    offsets, produce,
+    Caller, acls, admin, alter_configs, commits, configs, delete_records, delete_topics, elections,
+    fetch, groups, log_dirs, members, metadata, offsets, produce, producers, quorum, reassignments,
 };
 
 /// Answers what is not a batch to append.
 pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Request) -> Answer {
+    if changes_metadata(&request) {
+        // Kafka's controller handles these, so they see every earlier change, whichever broker made it.
+        caller.broker.metadata.catch_up().await;
+    }
     let response = match request {
         Request::Fetch(request) => return fetch::fetch(caller, request).await,
         Request::ApiVersions(_) => Response::ApiVersions(ApiVersionsResponse::to(header.version)),
@@ -33,13 +37,13 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
             Response::CreateTopics(admin::create(caller, request).await)
         }
         Request::DeleteTopics(request) => {
-            Response::DeleteTopics(admin::delete(caller, request).await)
+            Response::DeleteTopics(delete_topics::delete(caller, request).await)
         }
         Request::DeleteRecords(request) => {
-            Response::DeleteRecords(log_dirs::delete_records(caller, request).await)
+            Response::DeleteRecords(delete_records::delete(caller, request).await)
         }
         Request::DescribeLogDirs(request) => {
-            Response::DescribeLogDirs(log_dirs::describe(caller, request))
+            Response::DescribeLogDirs(log_dirs::describe(caller, request).await)
         }
         Request::CreatePartitions(request) => {
             Response::CreatePartitions(admin::grow(caller, request).await)
@@ -82,7 +86,38 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
         Request::LeaveGroup(request) => {
             Response::LeaveGroup(members::leave(caller, header.version, request).await)
         }
+        Request::ElectLeaders(request) => {
+            Response::ElectLeaders(elections::elect(caller, request).await)
+        }
+        Request::AlterPartitionReassignments(request) => {
+            Response::AlterPartitionReassignments(reassignments::alter(caller, request).await)
+        }
+        Request::ListPartitionReassignments(request) => {
+            Response::ListPartitionReassignments(reassignments::list(caller, request))
+        }
+        Request::DescribeQuorum(request) => {
+            Response::DescribeQuorum(quorum::describe(caller, request).await)
+        }
+        Request::DescribeProducers(request) => {
+            Response::DescribeProducers(producers::describe(caller, request).await)
+        }
+        Request::DescribeAcls(_) => Response::DescribeAcls(acls::describe()),
+        Request::CreateAcls(request) => Response::CreateAcls(acls::create(&request)),
+        Request::DeleteAcls(request) => Response::DeleteAcls(acls::delete(&request)),
         Request::Produce(_) => unreachable!("batches are appended as they come"),
     };
     response.into()
+}
+
+fn changes_metadata(request: &Request) -> bool {
+    matches!(
+        request,
+        Request::CreateTopics(_)
+            | Request::DeleteTopics(_)
+            | Request::CreatePartitions(_)
+            | Request::AlterConfigs(_)
+            | Request::IncrementalAlterConfigs(_)
+            | Request::AlterPartitionReassignments(_)
+            | Request::ElectLeaders(_)
+    )
 }

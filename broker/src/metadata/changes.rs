@@ -210,6 +210,7 @@ mod tests {
                 default_namespace: "default".to_owned(),
                 partitions: 2,
                 replication_factor: None,
+                assignments: Vec::new(),
                 config: TopicConfig::default(),
                 create_time_ms: 1,
             }),
@@ -249,6 +250,7 @@ mod tests {
                 expected_revision: revision,
                 partitions: Some(3),
                 replication_factor: None,
+                assignments: Vec::new(),
                 config: TopicConfig {
                     segment_ms: Some(60_000),
                     ..TopicConfig::default()
@@ -279,6 +281,7 @@ mod tests {
             default_namespace: "default".to_owned(),
             partitions: 1,
             replication_factor: None,
+            assignments: Vec::new(),
             config: TopicConfig::default(),
             create_time_ms: 1,
         };

@@ -36,6 +36,7 @@ use self::member::{FromOthers, Member, MemberParts};
 use self::post::Post;
 use crate::clock::{Clock, wall_ms};
 use crate::error::BrokerError;
+use crate::limits::CATCH_UP_TIMEOUT;
 use crate::peers::{INTERNAL_LISTENER, Peers};
 use crate::session::Session;
 use crate::storage::Storage;
@@ -305,6 +306,18 @@ impl MetadataHandle {
             BrokerError::CommandUnknown => BrokerError::NoQuorum,
             error => error,
         })
+    }
+
+    /// Waits until the image has every change that was committed before this call. Without a quorum it stays as it is.
+    pub async fn catch_up(&self) {
+        let image = self.image();
+        if image.brokers().count() < 2 || self.quorum.borrow().leader.is_none() {
+            return;
+        }
+        // Changes nothing, and is applied after all earlier commands.
+        let level = image.feature_level();
+        let barrier = self.propose(Command::RaiseFeatureLevel { level });
+        drop(tokio::time::timeout(CATCH_UP_TIMEOUT, barrier).await);
     }
 
     /// Waits until partitions are open and closed as the present image says.

@@ -6,7 +6,7 @@ use headwater_core::metadata::LogEnd;
 #[cfg(test)]
 use headwater_core::replica::Acks;
 use headwater_core::replica::{Append, Input, Outcome, Refusal, Replica, TierView};
-use headwater_log::{LogError, PartitionKey, SegmentContext};
+use headwater_log::{ActiveProducer, LogError, PartitionKey, SegmentContext};
 use headwater_record::Offset;
 use tokio::sync::oneshot;
 
@@ -72,6 +72,11 @@ impl PartitionHandle {
     /// How far the log reaches; `None` once the partition is closed, or if it could not be opened.
     pub async fn log_end(&self) -> Option<LogEnd> {
         self.look(|replica| LogEnd::of(replica.log())).await
+    }
+
+    /// The producers that the log knows; `None` once the partition is closed.
+    pub async fn active_producers(&self) -> Option<Vec<ActiveProducer>> {
+        self.look(|replica| replica.log().active_producers()).await
     }
 
     async fn look<T: Send + 'static>(

@@ -129,6 +129,7 @@ fn replicate(image: &mut Image, replicas: u32) {
         expected_revision: image.topic_by_id(TOPIC).unwrap().revision,
         partitions: None,
         replication_factor: Some(replicas),
+        assignments: Vec::new(),
         config: TopicConfig::default(),
     };
     image.apply(&Command::UpdateTopic(update)).unwrap();

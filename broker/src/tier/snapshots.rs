@@ -139,6 +139,7 @@ mod tests {
             default_namespace: "default".to_owned(),
             partitions: 1,
             replication_factor: None,
+            assignments: Vec::new(),
             config: TopicConfig::default(),
             create_time_ms: 1_700_000_000_000,
         };

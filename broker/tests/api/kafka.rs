@@ -1,8 +1,10 @@
 //! Kafka clients, by the crate kafka-protocol: what they store, find and are told, and that no foreign byte harms others.
 
+mod admin;
 mod batches;
 mod client;
 mod codes;
+mod concurrent_admin;
 mod configs;
 mod epochs;
 mod frames;
@@ -13,6 +15,7 @@ mod pipelined;
 mod producers;
 mod raw;
 mod reported;
+mod several_brokers;
 mod times;
 mod topic_settings;
 

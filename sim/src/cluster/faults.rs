@@ -48,6 +48,10 @@ pub(super) enum Fault {
     RecordsDeleted,
     /// A topic went from three replicas to two, or back.
     ReplicasChanged,
+    /// A partition was reassigned to two or three brokers, or its reassignment was cancelled.
+    PartitionReassigned,
+    /// Preferred leaders were elected.
+    LeadersElected,
     /// A topic was deleted. Another one comes in its place.
     TopicDeleted,
 }
@@ -173,6 +177,8 @@ impl Simulation {
             Fault::ReplicaDamaged => return self.damage_replica(victim),
             Fault::RecordsDeleted => return self.delete_records(victim),
             Fault::ReplicasChanged => return self.change_replicas(victim),
+            Fault::PartitionReassigned => return self.reassign_partition(victim),
+            Fault::LeadersElected => return self.elect_preferred_leaders(victim),
             Fault::TopicDeleted => return self.delete_topic(victim),
             Fault::PowerLost | Fault::Killed | Fault::StoodStill => return false,
         }

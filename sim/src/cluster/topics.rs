@@ -1,7 +1,10 @@
 //! Topics, which come and go, and who writes and reads them.
 
-use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::{Command, CreateTopic, Durability, TopicConfig, UpdateTopic};
+use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
+use headwater_core::metadata::{
+    Command, CreateTopic, Durability, ElectLeaders, ElectionKind, MoveReplicas, ReplicaMove,
+    TopicConfig, UpdateTopic,
+};
 use headwater_core::names::TopicName;
 
 use super::check::partitions;
@@ -47,6 +50,7 @@ impl Simulation {
             expected_revision: topic.revision,
             partitions: None,
             replication_factor: Some(if topic.replication_factor == 3 { 2 } else { 3 }),
+            assignments: Vec::new(),
             config: topic.config.clone(),
         };
         self.shrunk.insert(topic.id);
@@ -54,7 +58,54 @@ impl Simulation {
         true
     }
 
+    /// Reassigns one partition, or cancels its reassignment. Returns whether that was proposed.
+    pub(super) fn reassign_partition(&mut self, by: BrokerId) -> bool {
+        // The last topic keeps its three replicas.
+        let (image, name) = (self.check.image.clone(), name(self.rng.below(TOPICS - 1)));
+        let Some(topic) = image.topic(&name).filter(|_| self.process(by).is_some()) else {
+            return false;
+        };
+        let index = self.rng.below(topic.partitions.len() as u64) as usize;
+        let is_moving = topic.partitions[index].reassignment().is_some();
+        let count = match is_moving && self.rng.below(2) == 0 {
+            true => 0,
+            false => self.rng.within(2, 3),
+        };
+        let moves = vec![ReplicaMove {
+            partition: topic.id.partition(PartitionIdx(index as u32)),
+            replicas: self.draw_brokers(count),
+        }];
+        self.shrunk.insert(topic.id);
+        self.propose(by, &Command::ReassignPartitions(MoveReplicas { moves }));
+        true
+    }
+
+    /// Requests a preferred election for every partition. Returns whether that was proposed.
+    pub(super) fn elect_preferred_leaders(&mut self, by: BrokerId) -> bool {
+        if self.process(by).is_none() {
+            return false;
+        }
+        let elect = ElectLeaders {
+            kind: ElectionKind::Preferred,
+            partitions: partitions(&self.check.image).map(|(key, _)| key).collect(),
+        };
+        self.propose(by, &Command::ElectLeaders(elect));
+        true
+    }
+
+    /// Distinct brokers in random order.
+    fn draw_brokers(&mut self, count: u64) -> Vec<BrokerId> {
+        let mut left: Vec<BrokerId> = self.brokers.keys().copied().collect();
+        let draw = |_| left.swap_remove(self.rng.below(left.len() as u64) as usize);
+        (0..count).map(draw).collect()
+    }
+
     fn create_topic(&mut self, number: u64) {
+        let partitions = self.rng.within(1, 2) as u32;
+        let assignments = match self.rng.below(3) {
+            0 => (0..partitions).map(|_| self.draw_brokers(3)).collect(),
+            _ => Vec::new(),
+        };
         let durability = match self.rng.below(2) {
             0 => Durability::Fsync,
             _ => Durability::Replicated,
@@ -68,8 +119,9 @@ impl Simulation {
             id: TopicId(self.rng.uuid()),
             name: name(number),
             default_namespace: "default".to_owned(),
-            partitions: self.rng.within(1, 2) as u32,
+            partitions,
             replication_factor: None,
+            assignments,
             config,
             create_time_ms: WALL_MS,
         };

@@ -19,7 +19,7 @@ const DEFINITIONS: &str = "proto/kafka/definitions";
 /// The APIs that are served, in which versions.
 ///
 /// Versions end before those that name topics by id: a client that has seen ids in one answer expects them in all.
-const SERVED: [(&str, i16, i16); 27] = [
+const SERVED: [(&str, i16, i16); 35] = [
     ("Produce", 3, 12),
     ("Fetch", 4, 12),
     ("ListOffsets", 1, 10),
@@ -39,14 +39,22 @@ const SERVED: [(&str, i16, i16); 27] = [
     ("DeleteRecords", 0, 2),
     ("InitProducerId", 0, 4),
     ("OffsetForLeaderEpoch", 2, 4),
+    ("DescribeAcls", 1, 3),
+    ("CreateAcls", 1, 3),
+    ("DeleteAcls", 1, 3),
     ("DescribeConfigs", 1, 4),
     ("AlterConfigs", 0, 2),
     ("DescribeLogDirs", 1, 4),
     ("CreatePartitions", 0, 3),
     ("DeleteGroups", 0, 2),
+    ("ElectLeaders", 0, 2),
     ("IncrementalAlterConfigs", 0, 1),
+    ("AlterPartitionReassignments", 0, 1),
+    ("ListPartitionReassignments", 0, 0),
     ("OffsetDelete", 0, 0),
-    ("DescribeCluster", 0, 1),
+    ("DescribeQuorum", 0, 2),
+    ("DescribeCluster", 0, 2),
+    ("DescribeProducers", 0, 0),
 ];
 
 /// What consumers of a group tell each other by `JoinGroup` and `SyncGroup`.
@@ -77,11 +85,14 @@ pub(crate) fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let mut apis = Vec::new();
     for (name, first, last) in SERVED {
         let versions = Versions { first, last };
+        let mut request = read(&format!("{name}Request"), versions)?;
+        let response = read(&format!("{name}Response"), versions)?;
+        request.rename_structs_shared_with(&response);
         apis.push(Api {
             name,
             versions,
-            request: read(&format!("{name}Request"), versions)?,
-            response: read(&format!("{name}Response"), versions)?,
+            request,
+            response,
         });
     }
 

@@ -84,6 +84,8 @@ pub enum Applied {
     ImpairmentSet,
     /// The broker leads partitions again whose preferred replica it is.
     LeadershipReclaimed,
+    /// Partitions have the leaders that an administrator requested.
+    LeadersElected,
     /// The broker has another rack.
     RackSet,
     /// The disruption token was taken or returned.

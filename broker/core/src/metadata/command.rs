@@ -10,6 +10,7 @@ use crate::ids::{
 };
 use crate::names::{ProducerName, TopicName};
 
+use super::election::ElectLeaders;
 use super::impairment::Impairment;
 use super::in_sync::ChangeInSync;
 use super::log_ends::TellLogEnds;
@@ -158,6 +159,11 @@ pub enum Command {
     },
     /// The condition of some of a broker's replicas. Each takes the step that [`super::Image::repair`] names.
     ReportReplicas(ReportReplicas),
+    /// As [`Command::MoveReplicas`] with Kafka's rules: the number of replicas may change, a target may be down, a new order
+    /// of the same replicas applies at once and keeps the leader, and an empty list returns to the replicas before the move.
+    ReassignPartitions(MoveReplicas),
+    /// Gives each partition the leader that [`super::Image::election`] names, if it names one.
+    ElectLeaders(ElectLeaders),
 }
 
 impl Command {
@@ -173,6 +179,9 @@ impl Command {
             Command::RegisterBroker(register) if !register.addresses.is_empty() => GROUPS_LEVEL,
             Command::InitNamedProducer(init) if init.time_ms != 0 => GROUPS_LEVEL,
             Command::CreateTopic(create) if create.name.is_long() => KAFKA_LEVEL,
+            Command::CreateTopic(create) if !create.assignments.is_empty() => KAFKA_LEVEL,
+            Command::UpdateTopic(update) if !update.assignments.is_empty() => KAFKA_LEVEL,
+            Command::ReassignPartitions(_) | Command::ElectLeaders(_) => KAFKA_LEVEL,
             Command::CreateTopic(create) => create.config.feature_level(),
             Command::UpdateTopic(update) if update.replication_factor.is_some() => {
                 update.config.feature_level().max(REPLICAS_LEVEL)
@@ -304,8 +313,10 @@ pub struct CreateTopic {
     pub default_namespace: String,
     /// How many partitions.
     pub partitions: u32,
-    /// How many replicas of each; `None` is the cluster's rule.
+    /// How many replicas of each; `None` is the cluster's rule. Ignored if there are assignments.
     pub replication_factor: Option<u32>,
+    /// The replicas of each partition, the preferred leader first. If it is empty, the cluster places them.
+    pub assignments: Vec<Vec<BrokerId>>,
     /// Its settings.
     pub config: TopicConfig,
     /// When, by the proposer's wall clock, in milliseconds since the epoch.
@@ -323,6 +334,8 @@ pub struct UpdateTopic {
     pub partitions: Option<u32>,
     /// Hold each partition on so many brokers from now on.
     pub replication_factor: Option<u32>,
+    /// The replicas of each added partition, as in [`CreateTopic::assignments`].
+    pub assignments: Vec<Vec<BrokerId>>,
     /// All of its settings from now on.
     pub config: TopicConfig,
 }

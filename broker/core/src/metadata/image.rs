@@ -1,5 +1,6 @@
 //! The whole state of the cluster's metadata, and how commands change it.
 
+mod assignments;
 mod brokers;
 mod disruption;
 mod duty;
@@ -12,8 +13,10 @@ mod log_ends;
 mod moves;
 mod placement;
 mod producers;
+mod reassignments;
 mod recover;
 mod repair;
+mod requested_elections;
 mod restore;
 #[cfg(test)]
 mod tests;
@@ -128,6 +131,8 @@ impl Image {
             }
             Command::ReclaimLeadership(broker) => self.reclaim_leadership(*broker)?,
             Command::MoveReplicas(moves) => self.move_replicas(moves)?,
+            Command::ReassignPartitions(moves) => self.reassign_partitions(moves)?,
+            Command::ElectLeaders(elect) => self.elect_leaders(elect)?,
             Command::LeadWithLoss { partition, broker } => {
                 self.lead_with_loss(*partition, *broker)?
             }

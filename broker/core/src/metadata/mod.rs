@@ -8,6 +8,7 @@
 mod answered;
 mod applied;
 mod command;
+mod election;
 mod encoded;
 mod error;
 mod identity;
@@ -37,6 +38,7 @@ pub use command::{
     OPERATOR_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL, TIER_LEVEL,
     UpdateTopic,
 };
+pub use election::{ElectLeaders, Election, ElectionKind};
 pub use encoded::EncodedCommand;
 pub use error::MetadataError;
 pub use identity::{Identity, Opened};
@@ -48,7 +50,7 @@ pub use local::LocalBackend;
 pub(crate) use log::{Contents, Entry, EntryLog, MarkFile, MarkState, damaged, newer, unreadable};
 pub use log::{Format, MetadataReport};
 pub use log_ends::TellLogEnds;
-pub use moves::{MoveReplicas, ReplicaMove};
+pub use moves::{MoveReplicas, Reassignment, ReplicaMove};
 pub use parts::{
     Broker, Cluster, DisruptionToken, Duty, LogEnd, NamedProducer, Partition, Tombstone, Topic,
     TopicDefaults,

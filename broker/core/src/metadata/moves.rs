@@ -19,3 +19,12 @@ pub struct ReplicaMove {
     /// As many as before; the first is to lead. None ends the move that is under way: the replicas stay that are complete.
     pub replicas: Vec<BrokerId>,
 }
+
+/// A move in progress, in Kafka's terms.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Reassignment {
+    /// Target replicas that the partition did not have before the move, by id.
+    pub adding: Vec<BrokerId>,
+    /// Replicas that leave when the move ends, by id.
+    pub removing: Vec<BrokerId>,
+}

@@ -106,7 +106,7 @@ pub struct Topic {
     pub name: TopicName,
     /// Its own settings.
     pub config: TopicConfig,
-    /// Replicas of each partition.
+    /// Replicas of each partition. If reassignments have made the partitions differ, the smallest number.
     pub replication_factor: u32,
     /// By the cluster's rule two replicas have to be in sync, see [`Topic::min_in_sync`].
     pub two_in_sync: bool,
@@ -125,6 +125,12 @@ impl Topic {
         first.map_or(0, |partition| partition.final_replicas().len())
     }
 
+    /// Whether the factor and every partition's number of replicas are this one.
+    pub fn has_factor(&self, factor: u32) -> bool {
+        let has = |partition: &Partition| partition.final_replicas().len() == factor as usize;
+        self.replication_factor == factor && self.partitions.iter().all(has)
+    }
+
     /// How many replicas have to be in sync for anything to be committed. A topic that does not say
     /// goes by the cluster's rule: two where there are three replicas or more, else one. While it grows
     /// the old number holds, until each of its partitions has two in sync. A minimum from a Kafka client is capped at the
@@ -138,10 +144,19 @@ impl Topic {
         }
     }
 
+    /// The minimum ISR may have changed. Where fewer replicas suffice now, more is committed than those that left have.
+    pub(super) fn apply_min_in_sync(&mut self) {
+        let min_in_sync = self.min_in_sync();
+        for partition in &mut self.partitions {
+            partition.change(|partition| partition.set_in_sync(partition.isr.clone(), min_in_sync));
+        }
+    }
+
     /// In-sync sets have changed: it may have grown so far that the cluster's rule holds.
     pub(super) fn note_growth(&mut self) {
         let has_grown = |partition: &Partition| partition.isr.len() > 1;
-        self.two_in_sync |= self.replicas() > 2 && self.partitions.iter().all(has_grown);
+        let has_three = self.replicas() > 2 && self.replication_factor > 2;
+        self.two_in_sync |= has_three && self.partitions.iter().all(has_grown);
     }
 }
 
@@ -153,6 +168,8 @@ pub struct Partition {
     pub replicas: Vec<BrokerId>,
     /// The replicas that it is to have; empty unless it moves. Once all of them are in sync the others leave.
     pub moving_to: Vec<BrokerId>,
+    /// The replicas before the move began. Empty unless it moves, and for moves that began below feature level 8.
+    pub moving_from: Vec<BrokerId>,
     /// Who leads it.
     pub leader: Option<BrokerId>,
     /// Number of the leadership.

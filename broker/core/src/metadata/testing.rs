@@ -70,6 +70,7 @@ pub(crate) fn create(topic: &str, number: u128, partitions: u32) -> CreateTopic 
         default_namespace: "default".to_owned(),
         partitions,
         replication_factor: None,
+        assignments: Vec::new(),
         config: TopicConfig::default(),
         create_time_ms: 1_700_000_000_000,
     }

@@ -86,6 +86,7 @@ pub(super) fn cluster(brokers: u32, replicas: u32, partitions: u32) -> Image {
         default_namespace: "default".to_owned(),
         partitions,
         replication_factor: Some(replicas),
+        assignments: Vec::new(),
         config: TopicConfig::default(),
         create_time_ms: 1,
     };

@@ -59,6 +59,7 @@ fn create_topic(broker: &Data) {
         default_namespace: "default".to_owned(),
         partitions: 1,
         replication_factor: None,
+        assignments: Vec::new(),
         config: TopicConfig::default(),
         create_time_ms: 1,
     });

@@ -5,13 +5,15 @@ use bytes_utils::Str;
 use crate::error::CodecError;
 use crate::wire::{Field, Wire};
 
-/// `DescribeClusterRequest`, versions 0 to 1.
+/// `DescribeClusterRequest`, versions 0 to 2.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DescribeClusterRequest {
     /// Whether to include cluster authorized operations.
     pub include_cluster_authorized_operations: bool,
     /// The endpoint type to describe. 1=brokers, 2=controllers. From version 1 on.
     pub endpoint_type: i8,
+    /// Whether to include fenced brokers when listing brokers. From version 2 on.
+    pub include_fenced_brokers: bool,
 }
 
 impl Default for DescribeClusterRequest {
@@ -19,6 +21,7 @@ impl Default for DescribeClusterRequest {
         Self {
             include_cluster_authorized_operations: Default::default(),
             endpoint_type: 1,
+            include_fenced_brokers: Default::default(),
         }
     }
 }
@@ -33,11 +36,14 @@ impl Field for DescribeClusterRequest {
         if version >= 1 {
             wire.field("endpoint_type", &mut self.endpoint_type)?;
         }
+        if version >= 2 {
+            wire.field("include_fenced_brokers", &mut self.include_fenced_brokers)?;
+        }
         wire.tags(&mut [])
     }
 }
 
-/// `DescribeClusterResponse`, versions 0 to 1.
+/// `DescribeClusterResponse`, versions 0 to 2.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DescribeClusterResponse {
     /// The duration in milliseconds for which the request was throttled due to a quota
@@ -106,14 +112,20 @@ pub struct DescribeClusterBroker {
     pub port: i32,
     /// The rack of the broker, or null if it has not been assigned to a rack.
     pub rack: Option<Str>,
+    /// Whether the broker is fenced From version 2 on.
+    pub is_fenced: bool,
 }
 
 impl Field for DescribeClusterBroker {
     fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+        let version = wire.version();
         wire.field("broker_id", &mut self.broker_id)?;
         wire.field("host", &mut self.host)?;
         wire.field("port", &mut self.port)?;
         wire.field("rack", &mut self.rack)?;
+        if version >= 2 {
+            wire.field("is_fenced", &mut self.is_fenced)?;
+        }
         wire.tags(&mut [])
     }
 }

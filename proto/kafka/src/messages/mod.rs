@@ -1,18 +1,25 @@
 //! Messages of the protocol, a module for each API. Made by `cargo xtask codegen` from Kafka's definitions.
 
 pub mod alter_configs;
+pub mod alter_partition_reassignments;
 pub mod api_versions;
 pub mod consumer_protocol_assignment;
 pub mod consumer_protocol_subscription;
+pub mod create_acls;
 pub mod create_partitions;
 pub mod create_topics;
+pub mod delete_acls;
 pub mod delete_groups;
 pub mod delete_records;
 pub mod delete_topics;
+pub mod describe_acls;
 pub mod describe_cluster;
 pub mod describe_configs;
 pub mod describe_groups;
 pub mod describe_log_dirs;
+pub mod describe_producers;
+pub mod describe_quorum;
+pub mod elect_leaders;
 pub mod fetch;
 pub mod find_coordinator;
 pub mod heartbeat;
@@ -22,6 +29,7 @@ pub mod join_group;
 pub mod leave_group;
 pub mod list_groups;
 pub mod list_offsets;
+pub mod list_partition_reassignments;
 pub mod metadata;
 pub mod offset_commit;
 pub mod offset_delete;
@@ -33,16 +41,25 @@ pub mod sync_group;
 use std::ops::RangeInclusive;
 
 pub use alter_configs::{AlterConfigsRequest, AlterConfigsResponse};
+pub use alter_partition_reassignments::{
+    AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,
+};
 pub use api_versions::{ApiVersionsRequest, ApiVersionsResponse};
+pub use create_acls::{CreateAclsRequest, CreateAclsResponse};
 pub use create_partitions::{CreatePartitionsRequest, CreatePartitionsResponse};
 pub use create_topics::{CreateTopicsRequest, CreateTopicsResponse};
+pub use delete_acls::{DeleteAclsRequest, DeleteAclsResponse};
 pub use delete_groups::{DeleteGroupsRequest, DeleteGroupsResponse};
 pub use delete_records::{DeleteRecordsRequest, DeleteRecordsResponse};
 pub use delete_topics::{DeleteTopicsRequest, DeleteTopicsResponse};
+pub use describe_acls::{DescribeAclsRequest, DescribeAclsResponse};
 pub use describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 pub use describe_configs::{DescribeConfigsRequest, DescribeConfigsResponse};
 pub use describe_groups::{DescribeGroupsRequest, DescribeGroupsResponse};
 pub use describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResponse};
+pub use describe_producers::{DescribeProducersRequest, DescribeProducersResponse};
+pub use describe_quorum::{DescribeQuorumRequest, DescribeQuorumResponse};
+pub use elect_leaders::{ElectLeadersRequest, ElectLeadersResponse};
 pub use fetch::{FetchRequest, FetchResponse};
 pub use find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
 pub use heartbeat::{HeartbeatRequest, HeartbeatResponse};
@@ -54,6 +71,9 @@ pub use join_group::{JoinGroupRequest, JoinGroupResponse};
 pub use leave_group::{LeaveGroupRequest, LeaveGroupResponse};
 pub use list_groups::{ListGroupsRequest, ListGroupsResponse};
 pub use list_offsets::{ListOffsetsRequest, ListOffsetsResponse};
+pub use list_partition_reassignments::{
+    ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
+};
 pub use metadata::{MetadataRequest, MetadataResponse};
 pub use offset_commit::{OffsetCommitRequest, OffsetCommitResponse};
 pub use offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse};
@@ -89,19 +109,27 @@ pub enum ApiKey {
     DeleteRecords = 21,
     InitProducerId = 22,
     OffsetForLeaderEpoch = 23,
+    DescribeAcls = 29,
+    CreateAcls = 30,
+    DeleteAcls = 31,
     DescribeConfigs = 32,
     AlterConfigs = 33,
     DescribeLogDirs = 35,
     CreatePartitions = 37,
     DeleteGroups = 42,
+    ElectLeaders = 43,
     IncrementalAlterConfigs = 44,
+    AlterPartitionReassignments = 45,
+    ListPartitionReassignments = 46,
     OffsetDelete = 47,
+    DescribeQuorum = 55,
     DescribeCluster = 60,
+    DescribeProducers = 61,
 }
 
 impl ApiKey {
     /// All that are served.
-    pub const ALL: [ApiKey; 27] = [
+    pub const ALL: [ApiKey; 35] = [
         ApiKey::Produce,
         ApiKey::Fetch,
         ApiKey::ListOffsets,
@@ -121,14 +149,22 @@ impl ApiKey {
         ApiKey::DeleteRecords,
         ApiKey::InitProducerId,
         ApiKey::OffsetForLeaderEpoch,
+        ApiKey::DescribeAcls,
+        ApiKey::CreateAcls,
+        ApiKey::DeleteAcls,
         ApiKey::DescribeConfigs,
         ApiKey::AlterConfigs,
         ApiKey::DescribeLogDirs,
         ApiKey::CreatePartitions,
         ApiKey::DeleteGroups,
+        ApiKey::ElectLeaders,
         ApiKey::IncrementalAlterConfigs,
+        ApiKey::AlterPartitionReassignments,
+        ApiKey::ListPartitionReassignments,
         ApiKey::OffsetDelete,
+        ApiKey::DescribeQuorum,
         ApiKey::DescribeCluster,
+        ApiKey::DescribeProducers,
     ];
 
     /// The versions that are served.
@@ -153,14 +189,22 @@ impl ApiKey {
             ApiKey::DeleteRecords => 0..=2,
             ApiKey::InitProducerId => 0..=4,
             ApiKey::OffsetForLeaderEpoch => 2..=4,
+            ApiKey::DescribeAcls => 1..=3,
+            ApiKey::CreateAcls => 1..=3,
+            ApiKey::DeleteAcls => 1..=3,
             ApiKey::DescribeConfigs => 1..=4,
             ApiKey::AlterConfigs => 0..=2,
             ApiKey::DescribeLogDirs => 1..=4,
             ApiKey::CreatePartitions => 0..=3,
             ApiKey::DeleteGroups => 0..=2,
+            ApiKey::ElectLeaders => 0..=2,
             ApiKey::IncrementalAlterConfigs => 0..=1,
+            ApiKey::AlterPartitionReassignments => 0..=1,
+            ApiKey::ListPartitionReassignments => 0..=0,
             ApiKey::OffsetDelete => 0..=0,
-            ApiKey::DescribeCluster => 0..=1,
+            ApiKey::DescribeQuorum => 0..=2,
+            ApiKey::DescribeCluster => 0..=2,
+            ApiKey::DescribeProducers => 0..=0,
         }
     }
 
@@ -186,14 +230,22 @@ impl ApiKey {
             ApiKey::DeleteRecords => version >= 2,
             ApiKey::InitProducerId => version >= 2,
             ApiKey::OffsetForLeaderEpoch => version >= 4,
+            ApiKey::DescribeAcls => version >= 2,
+            ApiKey::CreateAcls => version >= 2,
+            ApiKey::DeleteAcls => version >= 2,
             ApiKey::DescribeConfigs => version >= 4,
             ApiKey::AlterConfigs => version >= 2,
             ApiKey::DescribeLogDirs => version >= 2,
             ApiKey::CreatePartitions => version >= 2,
             ApiKey::DeleteGroups => version >= 2,
+            ApiKey::ElectLeaders => version >= 2,
             ApiKey::IncrementalAlterConfigs => version >= 1,
+            ApiKey::AlterPartitionReassignments => version >= 0,
+            ApiKey::ListPartitionReassignments => version >= 0,
             ApiKey::OffsetDelete => false,
+            ApiKey::DescribeQuorum => version >= 0,
             ApiKey::DescribeCluster => version >= 0,
+            ApiKey::DescribeProducers => version >= 0,
         }
     }
 }
@@ -221,14 +273,22 @@ pub enum Request {
     DeleteRecords(DeleteRecordsRequest),
     InitProducerId(InitProducerIdRequest),
     OffsetForLeaderEpoch(OffsetForLeaderEpochRequest),
+    DescribeAcls(DescribeAclsRequest),
+    CreateAcls(CreateAclsRequest),
+    DeleteAcls(DeleteAclsRequest),
     DescribeConfigs(DescribeConfigsRequest),
     AlterConfigs(AlterConfigsRequest),
     DescribeLogDirs(DescribeLogDirsRequest),
     CreatePartitions(CreatePartitionsRequest),
     DeleteGroups(DeleteGroupsRequest),
+    ElectLeaders(ElectLeadersRequest),
     IncrementalAlterConfigs(IncrementalAlterConfigsRequest),
+    AlterPartitionReassignments(AlterPartitionReassignmentsRequest),
+    ListPartitionReassignments(ListPartitionReassignmentsRequest),
     OffsetDelete(OffsetDeleteRequest),
+    DescribeQuorum(DescribeQuorumRequest),
     DescribeCluster(DescribeClusterRequest),
+    DescribeProducers(DescribeProducersRequest),
 }
 
 /// What it is answered.
@@ -254,14 +314,22 @@ pub enum Response {
     DeleteRecords(DeleteRecordsResponse),
     InitProducerId(InitProducerIdResponse),
     OffsetForLeaderEpoch(OffsetForLeaderEpochResponse),
+    DescribeAcls(DescribeAclsResponse),
+    CreateAcls(CreateAclsResponse),
+    DeleteAcls(DeleteAclsResponse),
     DescribeConfigs(DescribeConfigsResponse),
     AlterConfigs(AlterConfigsResponse),
     DescribeLogDirs(DescribeLogDirsResponse),
     CreatePartitions(CreatePartitionsResponse),
     DeleteGroups(DeleteGroupsResponse),
+    ElectLeaders(ElectLeadersResponse),
     IncrementalAlterConfigs(IncrementalAlterConfigsResponse),
+    AlterPartitionReassignments(AlterPartitionReassignmentsResponse),
+    ListPartitionReassignments(ListPartitionReassignmentsResponse),
     OffsetDelete(OffsetDeleteResponse),
+    DescribeQuorum(DescribeQuorumResponse),
     DescribeCluster(DescribeClusterResponse),
+    DescribeProducers(DescribeProducersResponse),
 }
 
 impl Request {
@@ -287,14 +355,24 @@ impl Request {
             ApiKey::DeleteRecords => Request::DeleteRecords(read(wire)?),
             ApiKey::InitProducerId => Request::InitProducerId(read(wire)?),
             ApiKey::OffsetForLeaderEpoch => Request::OffsetForLeaderEpoch(read(wire)?),
+            ApiKey::DescribeAcls => Request::DescribeAcls(read(wire)?),
+            ApiKey::CreateAcls => Request::CreateAcls(read(wire)?),
+            ApiKey::DeleteAcls => Request::DeleteAcls(read(wire)?),
             ApiKey::DescribeConfigs => Request::DescribeConfigs(read(wire)?),
             ApiKey::AlterConfigs => Request::AlterConfigs(read(wire)?),
             ApiKey::DescribeLogDirs => Request::DescribeLogDirs(read(wire)?),
             ApiKey::CreatePartitions => Request::CreatePartitions(read(wire)?),
             ApiKey::DeleteGroups => Request::DeleteGroups(read(wire)?),
+            ApiKey::ElectLeaders => Request::ElectLeaders(read(wire)?),
             ApiKey::IncrementalAlterConfigs => Request::IncrementalAlterConfigs(read(wire)?),
+            ApiKey::AlterPartitionReassignments => {
+                Request::AlterPartitionReassignments(read(wire)?)
+            }
+            ApiKey::ListPartitionReassignments => Request::ListPartitionReassignments(read(wire)?),
             ApiKey::OffsetDelete => Request::OffsetDelete(read(wire)?),
+            ApiKey::DescribeQuorum => Request::DescribeQuorum(read(wire)?),
             ApiKey::DescribeCluster => Request::DescribeCluster(read(wire)?),
+            ApiKey::DescribeProducers => Request::DescribeProducers(read(wire)?),
         })
     }
 }
@@ -322,14 +400,26 @@ impl Response {
             Response::DeleteRecords(body) => (ApiKey::DeleteRecords, body),
             Response::InitProducerId(body) => (ApiKey::InitProducerId, body),
             Response::OffsetForLeaderEpoch(body) => (ApiKey::OffsetForLeaderEpoch, body),
+            Response::DescribeAcls(body) => (ApiKey::DescribeAcls, body),
+            Response::CreateAcls(body) => (ApiKey::CreateAcls, body),
+            Response::DeleteAcls(body) => (ApiKey::DeleteAcls, body),
             Response::DescribeConfigs(body) => (ApiKey::DescribeConfigs, body),
             Response::AlterConfigs(body) => (ApiKey::AlterConfigs, body),
             Response::DescribeLogDirs(body) => (ApiKey::DescribeLogDirs, body),
             Response::CreatePartitions(body) => (ApiKey::CreatePartitions, body),
             Response::DeleteGroups(body) => (ApiKey::DeleteGroups, body),
+            Response::ElectLeaders(body) => (ApiKey::ElectLeaders, body),
             Response::IncrementalAlterConfigs(body) => (ApiKey::IncrementalAlterConfigs, body),
+            Response::AlterPartitionReassignments(body) => {
+                (ApiKey::AlterPartitionReassignments, body)
+            }
+            Response::ListPartitionReassignments(body) => {
+                (ApiKey::ListPartitionReassignments, body)
+            }
             Response::OffsetDelete(body) => (ApiKey::OffsetDelete, body),
+            Response::DescribeQuorum(body) => (ApiKey::DescribeQuorum, body),
             Response::DescribeCluster(body) => (ApiKey::DescribeCluster, body),
+            Response::DescribeProducers(body) => (ApiKey::DescribeProducers, body),
         }
     }
 }

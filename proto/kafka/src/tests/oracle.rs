@@ -59,6 +59,8 @@ pub(super) fn written(api: ApiKey, version: i16, message: &mut dyn Field) -> Byt
 /// version lacks is an empty list there where it is null here.
 fn assert_same_fields(ours: &impl Debug, theirs: &impl Debug) {
     let (ours, theirs) = (format!("{ours:#?}"), format!("{theirs:#?}"));
+    // Tells structs of a request from those of the same name in its response.
+    let ours = ours.replace("Requested", "");
     let mut rest = theirs.lines();
     for line in ours.lines().filter(|line| !line.ends_with(": None,")) {
         assert!(
@@ -118,6 +120,14 @@ messages! {
     DeleteRecords: DeleteRecordsRequest, DeleteRecordsResponse;
     DescribeLogDirs: DescribeLogDirsRequest, DescribeLogDirsResponse;
     DescribeCluster: DescribeClusterRequest, DescribeClusterResponse;
+    ElectLeaders: ElectLeadersRequest, ElectLeadersResponse;
+    AlterPartitionReassignments: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;
+    ListPartitionReassignments: ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse;
+    DescribeQuorum: DescribeQuorumRequest, DescribeQuorumResponse;
+    DescribeAcls: DescribeAclsRequest, DescribeAclsResponse;
+    CreateAcls: CreateAclsRequest, CreateAclsResponse;
+    DeleteAcls: DeleteAclsRequest, DeleteAclsResponse;
+    DescribeProducers: DescribeProducersRequest, DescribeProducersResponse;
 }
 
 proptest! {

@@ -19,6 +19,16 @@ pub(super) struct Definition {
     /// Versions with tagged fields and compact lengths.
     pub(super) flexible_versions: Versions,
     pub(super) fields: Vec<Field>,
+    /// Structs that are the type of several fields.
+    #[serde(default)]
+    pub(super) common_structs: Vec<CommonStruct>,
+}
+
+/// A struct that is defined apart from the fields that hold it.
+#[derive(Deserialize)]
+pub(super) struct CommonStruct {
+    pub(super) name: String,
+    pub(super) fields: Vec<Field>,
 }
 
 /// A field of a message, or of a struct in it.
@@ -62,8 +72,30 @@ impl Definition {
             "Kafka does not define all versions that are served"
         );
         keep(&mut definition.fields, served);
+        for common in &mut definition.common_structs {
+            keep(&mut common.fields, served);
+        }
         Ok(definition)
     }
+
+    /// A request shares its module with the response, so its structs of the same name get the prefix `Requested`.
+    pub(super) fn rename_structs_shared_with(&mut self, response: &Definition) {
+        rename_shared(&mut self.fields, &response.fields);
+    }
+}
+
+fn rename_shared(fields: &mut [Field], others: &[Field]) {
+    for field in fields.iter_mut().filter(|field| !field.fields.is_empty()) {
+        if has_kind(others, &field.kind) {
+            field.kind = field.kind.replace("[]", "[]Requested");
+        }
+        rename_shared(&mut field.fields, others);
+    }
+}
+
+fn has_kind(fields: &[Field], kind: &str) -> bool {
+    let has = |field: &Field| field.kind == kind || has_kind(&field.fields, kind);
+    fields.iter().any(has)
 }
 
 /// Keeps the fields that exist in some of the versions, and of their own versions those.

@@ -16,6 +16,10 @@ pub(super) fn module(versions: Versions, definitions: &[&Definition]) -> Result<
         let (name, fields) = (&definition.name, &definition.fields);
         let about = format!("`{name}`, versions {first} to {last}.");
         structure(&mut structs, name, &about, fields, versions)?;
+        for common in &definition.common_structs {
+            let about = format!("A struct that several fields of `{name}` hold.");
+            structure(&mut structs, &common.name, &about, &common.fields, versions)?;
+        }
         names.push(format!("`{name}`"));
     }
     let mut code = format!(
@@ -175,12 +179,13 @@ fn rust_type(field: &Field) -> Result<String> {
         "bool" => "bool",
         "int8" => "i8",
         "int16" => "i16",
+        "uint16" => "u16",
         "int32" => "i32",
         "int64" => "i64",
         "uuid" => "Uuid",
         "string" => "Str",
         "bytes" | "records" => "Bytes",
-        name if !field.fields.is_empty() => name,
+        name if name.starts_with(char::is_uppercase) => name,
         unknown => bail!("field {} has the unknown type {unknown}", field.name),
     };
     let mut rust_type = element.to_owned();

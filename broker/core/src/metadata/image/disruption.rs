@@ -4,7 +4,8 @@ use super::Image;
 use crate::ids::BrokerId;
 use crate::limits::DISRUPTION_TOKEN_MS;
 use crate::metadata::applied::Applied;
-use crate::metadata::parts::DisruptionToken;
+use crate::metadata::command::KAFKA_LEVEL;
+use crate::metadata::parts::{DisruptionToken, Partition};
 use crate::metadata::refused::Refused;
 
 impl Image {
@@ -70,11 +71,18 @@ impl Image {
     /// of its replicas pauses at every restart: it only asks that the others are in sync.
     fn partition_that_needs(&self, stops: impl Fn(&BrokerId) -> bool) -> Option<String> {
         self.all_topics().find_map(|topic| {
-            let needed = (topic.min_in_sync() as usize).min(topic.replicas().saturating_sub(1));
-            let mut partitions = topic.partitions.iter();
-            let index = partitions.position(|partition| {
-                partition.isr.len() <= needed && partition.isr.iter().any(&stops)
+            let needed = |partition: &Partition| {
+                let replicas = match self.feature_level >= KAFKA_LEVEL {
+                    true => partition.final_replicas().len(),
+                    false => topic.replicas(),
+                };
+                (topic.min_in_sync() as usize).min(replicas.saturating_sub(1))
+            };
+            let mut partitions = topic.partitions.iter().enumerate();
+            let (index, partition) = partitions.find(|(_, partition)| {
+                partition.isr.len() <= needed(partition) && partition.isr.iter().any(&stops)
             })?;
+            let needed = needed(partition);
             Some(format!(
                 "partition {}/{index} would have too few in-sync replicas (minimum {needed})",
                 topic.name

@@ -151,7 +151,7 @@ impl ElectionRule {
 
 impl Partition {
     /// Changes it, and raises the partition epoch if it is another one then.
-    pub(super) fn change(&mut self, change: impl FnOnce(&mut Partition)) {
+    pub(in crate::metadata) fn change(&mut self, change: impl FnOnce(&mut Partition)) {
         let before = self.clone();
         change(self);
         self.epoch += u32::from(*self != before);
@@ -277,7 +277,11 @@ impl Partition {
 
     /// Another in-sync set. While it is too small for anything to be committed, those who leave it
     /// are eligible, and who was eligible remains so.
-    pub(super) fn set_in_sync(&mut self, mut members: Vec<BrokerId>, min_in_sync: u32) {
+    pub(in crate::metadata) fn set_in_sync(
+        &mut self,
+        mut members: Vec<BrokerId>,
+        min_in_sync: u32,
+    ) {
         members.sort();
         let mut eligible = std::mem::take(&mut self.eligible);
         if members.len() < min_in_sync as usize {

@@ -65,7 +65,12 @@ impl Image {
 impl Partition {
     /// Leadership stays below the minimum ISR, where a new leader could not serve reads, and while a replica catches up,
     /// which a damaged preferred replica must not lead.
-    fn returns_to(&self, broker: BrokerId, live: &LiveBrokers, min_in_sync: u32) -> bool {
+    pub(super) fn returns_to(
+        &self,
+        broker: BrokerId,
+        live: &LiveBrokers,
+        min_in_sync: u32,
+    ) -> bool {
         let catches_up = |id: &BrokerId| {
             live.rank(*id) < Rank::Impaired && !self.isr.contains(id) && !self.offline.contains(id)
         };

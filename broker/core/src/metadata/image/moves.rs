@@ -13,33 +13,27 @@ use super::placement::too_many_partitions;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, MOVES_PER_COMMAND_MAX, REPLICAS_CATCHING_UP_MAX};
 use crate::metadata::applied::Applied;
-use crate::metadata::command::SAFETY_LEVEL;
+use crate::metadata::command::{KAFKA_LEVEL, SAFETY_LEVEL};
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::parts::{Broker, Partition};
 use crate::metadata::refused::Refused;
 
 impl Image {
     pub(super) fn move_replicas(&mut self, moves: &MoveReplicas) -> Result<Applied, Refused> {
-        if moves.moves.len() > MOVES_PER_COMMAND_MAX {
-            return Err(Refused::LimitExceeded {
-                what: "moves in one command",
-                limit: MOVES_PER_COMMAND_MAX as u64,
-                remedy: "send several commands",
-            });
-        }
+        check_command_size(moves.moves.len())?;
         self.check_moves(&moves.moves)?;
         let before = self.clone();
-        let live = self.live_brokers();
+        let (live, level) = (self.live_brokers(), self.feature_level);
         for one in &moves.moves {
             let Some(partition) = self.partition_mut(one.partition) else {
                 continue;
             };
             match one.replicas.is_empty() {
                 true => partition.stop_moving(),
-                false => partition.moving_to.clone_from(&one.replicas),
+                false => partition.set_target(one.replicas.clone(), level),
             }
             if partition.moving_to == partition.replicas && partition.is_led_as_preferred(&live) {
-                partition.moving_to.clear();
+                partition.set_target(Vec::new(), level);
             }
         }
         self.follow_brokers();
@@ -195,6 +189,16 @@ impl Image {
 }
 
 impl Partition {
+    /// Begins or redirects a move. An empty target ends it with the present replicas.
+    pub(super) fn set_target(&mut self, replicas: Vec<BrokerId>, feature_level: u32) {
+        if replicas.is_empty() {
+            self.moving_from.clear();
+        } else if self.moving_to.is_empty() && feature_level >= KAFKA_LEVEL {
+            self.moving_from.clone_from(&self.replicas);
+        }
+        self.moving_to = replicas;
+    }
+
     /// Brokers that are to hold it and do not yet.
     fn new_replicas(&self) -> impl Iterator<Item = BrokerId> {
         let wanted = self.moving_to.iter().copied();
@@ -227,6 +231,7 @@ impl Partition {
             return Vec::new();
         }
         let mut left = std::mem::replace(&mut self.replicas, std::mem::take(&mut self.moving_to));
+        self.moving_from.clear();
         left.retain(|id| !self.replicas.contains(id));
         self.isr.retain(|id| !left.contains(id));
         self.eligible.retain(|id| !left.contains(id));
@@ -238,7 +243,7 @@ impl Partition {
     }
 
     /// Stays with as many replicas as it was to have: those that are complete, then those that it had first.
-    fn stop_moving(&mut self) {
+    pub(super) fn stop_moving(&mut self) {
         let wanted = self.moving_to.len();
         if wanted == 0 {
             return;
@@ -250,6 +255,17 @@ impl Partition {
         self.moving_to.clone_from(&self.replicas);
         self.moving_to.retain(|id| kept.contains(id));
     }
+}
+
+pub(super) fn check_command_size(partitions: usize) -> Result<(), Refused> {
+    if partitions <= MOVES_PER_COMMAND_MAX {
+        return Ok(());
+    }
+    Err(Refused::LimitExceeded {
+        what: "moves in one command",
+        limit: MOVES_PER_COMMAND_MAX as u64,
+        remedy: "send several commands",
+    })
 }
 
 fn numbers(brokers: &[BrokerId]) -> Vec<u32> {

@@ -8,6 +8,7 @@ use headwater_record::LeaderEpoch;
 
 use super::Image;
 use super::brokers::invalid;
+use super::live::LiveBrokers;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, REPLICATION_FACTOR_DEFAULT, REPLICATION_FACTOR_MAX};
 use crate::metadata::command::{REPLICAS_LEVEL, SAFETY_LEVEL};
@@ -83,37 +84,43 @@ impl Image {
                 let free = order.clone().copied().filter(|id| !replicas.contains(id));
                 replicas.extend(free.min_by_key(|id| racks.crowd(*id, &replicas)));
             }
-            let present = replicas.iter().copied().filter(|id| live.has(*id));
-            let mut isr: Vec<BrokerId> = present.collect();
-            let leader = isr.iter().copied().min_by_key(|id| live.rank(*id));
-            if isr.is_empty() {
-                // An empty log has all that is committed.
-                isr.clone_from(&replicas);
-            }
-            isr.sort();
-            let mut partition = Partition {
-                replicas,
-                moving_to: Vec::new(),
-                leader,
-                leader_epoch: self.first_leader_epoch,
-                isr,
-                eligible: Vec::new(),
-                offline: Vec::new(),
-                last_known: BTreeMap::new(),
-                loss_epoch: LeaderEpoch::default(),
-                epoch: 0,
-                tier: None,
-            };
-            let min_in_sync = 1 + u32::from(self.wants_two_in_sync(replication_factor));
-            partition.drop_impaired(&live, min_in_sync);
-            partition
+            self.new_partition(replicas, &live)
         };
         let placed: Vec<Partition> = (first..end).map(place).collect();
         self.check_room(&placed)?;
         Ok(placed)
     }
 
-    fn check_room(&self, placed: &[Partition]) -> Result<(), Refused> {
+    /// An empty partition whose live replicas are in sync.
+    pub(super) fn new_partition(&self, replicas: Vec<BrokerId>, live: &LiveBrokers) -> Partition {
+        let present = replicas.iter().copied().filter(|id| live.has(*id));
+        let mut isr: Vec<BrokerId> = present.collect();
+        let leader = isr.iter().copied().min_by_key(|id| live.rank(*id));
+        if isr.is_empty() {
+            // An empty log has all that is committed.
+            isr.clone_from(&replicas);
+        }
+        isr.sort();
+        let min_in_sync = 1 + u32::from(self.wants_two_in_sync(replicas.len() as u32));
+        let mut partition = Partition {
+            replicas,
+            moving_to: Vec::new(),
+            moving_from: Vec::new(),
+            leader,
+            leader_epoch: self.first_leader_epoch,
+            isr,
+            eligible: Vec::new(),
+            offline: Vec::new(),
+            last_known: BTreeMap::new(),
+            loss_epoch: LeaderEpoch::default(),
+            epoch: 0,
+            tier: None,
+        };
+        partition.drop_impaired(live, min_in_sync);
+        partition
+    }
+
+    pub(super) fn check_room(&self, placed: &[Partition]) -> Result<(), Refused> {
         for broker in self.brokers.values() {
             let holds = |partition: &&Partition| partition.replicas.contains(&broker.id);
             let added = placed.iter().filter(holds).count();
@@ -182,15 +189,17 @@ impl Image {
         replication_factor: u32,
         plan: Vec<Vec<BrokerId>>,
     ) {
+        let level = self.feature_level;
         let topic = self.topic_mut(topic).expect("the plan is for a topic");
         let topic = Arc::make_mut(topic);
         topic.replication_factor = replication_factor;
         topic.two_in_sync &= replication_factor > 2;
         for (partition, replicas) in topic.partitions.iter_mut().zip(plan) {
-            partition.moving_to = match partition.replicas == replicas {
+            let target = match partition.replicas == replicas {
                 true => Vec::new(),
                 false => replicas,
             };
+            partition.set_target(target, level);
         }
         self.go_on_moving();
     }

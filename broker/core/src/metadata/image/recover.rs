@@ -22,6 +22,7 @@ impl Image {
             for partition in &mut topic.partitions {
                 partition.replicas = vec![survivor];
                 partition.moving_to.clear();
+                partition.moving_from.clear();
                 partition.offline.clear();
                 partition.leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
                 partition.epoch += 1;

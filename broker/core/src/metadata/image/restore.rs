@@ -72,6 +72,7 @@ impl Image {
         for partition in &mut topic.partitions {
             partition.replicas.clear();
             partition.moving_to.clear();
+            partition.moving_from.clear();
             partition.leader = None;
             partition.isr.clear();
             partition.eligible.clear();
@@ -122,6 +123,7 @@ fn orphan(topic: &mut Topic) {
         let Partition {
             replicas,
             moving_to,
+            moving_from,
             leader,
             leader_epoch,
             isr,
@@ -134,6 +136,7 @@ fn orphan(topic: &mut Topic) {
         } = partition;
         replicas.clear();
         moving_to.clear();
+        moving_from.clear();
         *leader = None;
         leader_epoch.0 += 1;
         isr.clear();

@@ -9,6 +9,7 @@ mod kafka_values;
 mod moves;
 mod placement;
 mod producers;
+mod reassignments;
 mod repair;
 mod restore;
 mod tier;
@@ -49,6 +50,7 @@ fn update(image: &Image, topic: &str, change: impl FnOnce(&mut UpdateTopic)) -> 
         expected_revision: topic.revision,
         partitions: None,
         replication_factor: None,
+        assignments: Vec::new(),
         config: topic.config.clone(),
     };
     change(&mut update);

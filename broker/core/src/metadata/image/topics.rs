@@ -15,7 +15,9 @@ use crate::limits::{
     TOPICS_MAX,
 };
 use crate::metadata::applied::Applied;
-use crate::metadata::command::{CreateTopic, DeleteTopic, GROUPS_LEVEL, SAFETY_LEVEL, UpdateTopic};
+use crate::metadata::command::{
+    CreateTopic, DeleteTopic, GROUPS_LEVEL, KAFKA_LEVEL, SAFETY_LEVEL, UpdateTopic,
+};
 use crate::metadata::parts::{Tombstone, Topic, TopicDefaults};
 use crate::metadata::refused::Refused;
 use crate::metadata::tier::TierHead;
@@ -74,9 +76,21 @@ impl Image {
         self.check_new_topic(create)?;
         self.check_kafka_values(create.id, &create.config)?;
         check_partition_count(create.partitions)?;
-        let replication_factor = self.replication_factor(create.replication_factor)?;
+        let replication_factor = match create.assignments.first() {
+            Some(first) => self
+                .check_assignment(first, &[])
+                .map(|()| first.len() as u32)?,
+            None => self.replication_factor(create.replication_factor)?,
+        };
         create.config.validate(replication_factor)?;
-        let partitions = self.place(0, create.partitions, replication_factor)?;
+        let partitions = match create.assignments.is_empty() {
+            true => self.place(0, create.partitions, replication_factor)?,
+            false => self.assign(
+                &create.assignments,
+                create.partitions,
+                [replication_factor; 2],
+            )?,
+        };
         self.count_replicas(holders(&partitions), usize::saturating_add);
         let topic = Topic {
             id: create.id,
@@ -152,6 +166,7 @@ impl Image {
             expected_revision: expected,
             partitions,
             replication_factor: factor_asked,
+            assignments,
             config,
         } = update;
         let name = self.names.get(id);
@@ -176,11 +191,18 @@ impl Image {
         let config_changed = topic.config != *config;
         // A restored topic has fewer replicas than its factor says.
         let factors = [topic.replication_factor, topic.replicas() as u32];
-        let factor_changed = factor_asked.is_some_and(|asked| factors != [asked; 2]);
+        let factor_changed =
+            factor_asked.is_some_and(|asked| match self.feature_level >= KAFKA_LEVEL {
+                true => !topic.has_factor(asked),
+                false => factors != [asked; 2],
+            });
         if !config_changed && !factor_changed && asked == present {
             return Ok(Applied::Nothing);
         }
-        let added = if asked == present && self.feature_level >= SAFETY_LEVEL {
+        let added = if !assignments.is_empty() {
+            let factors = factor_asked.map_or(factors, |asked| [asked; 2]);
+            self.assign(assignments, asked - present, factors)?
+        } else if asked == present && self.feature_level >= SAFETY_LEVEL {
             Vec::new()
         } else {
             self.place(present, asked, replication_factor)?
@@ -197,11 +219,7 @@ impl Image {
         topic.config = config.clone();
         topic.revision = revision;
         topic.note_growth();
-        let min_in_sync = topic.min_in_sync();
-        for partition in &mut topic.partitions {
-            // Where fewer suffice from now on, more is committed than those who left have.
-            partition.change(|partition| partition.set_in_sync(partition.isr.clone(), min_in_sync));
-        }
+        topic.apply_min_in_sync();
         Ok(Applied::TopicUpdated {
             id: *id,
             config_changed,

@@ -10,7 +10,9 @@ use super::duty::{
 use super::impairment::{SetImpairmentMessage, impairment_number, read_impairment};
 use super::in_sync::{ChangeInSyncMessage, PeerMessage};
 use super::log_ends::TellLogEndsMessage;
-use super::moves::{LeadWithLossMessage, MoveReplicasMessage};
+use super::moves::{
+    AssignmentMessage, ElectLeadersMessage, LeadWithLossMessage, MoveReplicasMessage,
+};
 use super::repair::ReportReplicasMessage;
 use super::tier::CommitTierHeadsMessage;
 use super::topic::TopicDefaultsMessage;
@@ -28,7 +30,7 @@ struct Envelope {
     feature_level: u32,
     #[prost(
         oneof = "Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32"
     )]
     body: Option<Body>,
 }
@@ -93,6 +95,10 @@ enum Body {
     SetImpairment(SetImpairmentMessage),
     #[prost(message, tag = "30")]
     ReclaimLeadership(PeerMessage),
+    #[prost(message, tag = "31")]
+    ReassignPartitions(MoveReplicasMessage),
+    #[prost(message, tag = "32")]
+    ElectLeaders(ElectLeadersMessage),
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -150,6 +156,8 @@ struct CreateTopicMessage {
     config: Option<ConfigMessage>,
     #[prost(int64, tag = "7")]
     create_time_ms: i64,
+    #[prost(message, repeated, tag = "8")]
+    assignments: Vec<AssignmentMessage>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -164,6 +172,8 @@ struct UpdateTopicMessage {
     config: Option<ConfigMessage>,
     #[prost(uint32, optional, tag = "5")]
     replication_factor: Option<u32>,
+    #[prost(message, repeated, tag = "6")]
+    assignments: Vec<AssignmentMessage>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -255,6 +265,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
             default_namespace: create.default_namespace.clone(),
             partitions: create.partitions,
             replication_factor: create.replication_factor,
+            assignments: create.assignments.iter().map(Into::into).collect(),
             config: Some((&create.config).into()),
             create_time_ms: create.create_time_ms,
         }),
@@ -264,6 +275,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
             partitions: update.partitions,
             config: Some((&update.config).into()),
             replication_factor: update.replication_factor,
+            assignments: update.assignments.iter().map(Into::into).collect(),
         }),
         Command::DeleteTopic(delete) => Body::DeleteTopic(DeleteTopicMessage {
             id: delete.id.0.into(),
@@ -315,6 +327,8 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
             Body::RetireBroker(BrokerIdMessage { broker: broker.0 })
         }
         Command::MoveReplicas(moves) => Body::MoveReplicas(moves.into()),
+        Command::ReassignPartitions(moves) => Body::ReassignPartitions(moves.into()),
+        Command::ElectLeaders(elect) => Body::ElectLeaders(elect.into()),
         Command::LeadWithLoss { partition, broker } => {
             Body::LeadWithLoss(LeadWithLossMessage::new(*partition, *broker))
         }
@@ -404,6 +418,11 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
                 default_namespace: create.default_namespace,
                 partitions: create.partitions,
                 replication_factor: create.replication_factor,
+                assignments: create
+                    .assignments
+                    .iter()
+                    .map(AssignmentMessage::read)
+                    .collect(),
                 config: ConfigMessage::read(create.config)?,
                 create_time_ms: create.create_time_ms,
             })
@@ -413,6 +432,11 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
             expected_revision: Revision(update.expected_revision),
             partitions: update.partitions,
             replication_factor: update.replication_factor,
+            assignments: update
+                .assignments
+                .iter()
+                .map(AssignmentMessage::read)
+                .collect(),
             config: ConfigMessage::read(update.config)?,
         }),
         Body::DeleteTopic(delete) => Command::DeleteTopic(DeleteTopic {
@@ -457,6 +481,8 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
             broker: BrokerId(retire.broker),
         },
         Body::MoveReplicas(moves) => Command::MoveReplicas(moves.read()?),
+        Body::ReassignPartitions(moves) => Command::ReassignPartitions(moves.read()?),
+        Body::ElectLeaders(elect) => Command::ElectLeaders(elect.read()?),
         Body::LeadWithLoss(lead) => {
             let (partition, broker) = lead.read()?;
             Command::LeadWithLoss { partition, broker }

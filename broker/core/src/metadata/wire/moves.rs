@@ -1,9 +1,10 @@
-//! The persisted form of moves.
+//! The persisted form of moves, assignments and requested elections.
 
 use headwater_log::PartitionKey;
 
 use super::{WireError, id};
 use crate::ids::{BrokerId, PartitionIdx, TopicId};
+use crate::metadata::election::{ElectLeaders, ElectionKind};
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -30,6 +31,67 @@ pub(super) struct LeadWithLossMessage {
     partition: u32,
     #[prost(uint32, tag = "3")]
     broker: u32,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub(super) struct AssignmentMessage {
+    #[prost(uint32, repeated, tag = "1")]
+    replicas: Vec<u32>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub(super) struct ElectLeadersMessage {
+    #[prost(bool, tag = "1")]
+    unclean: bool,
+    #[prost(message, repeated, tag = "2")]
+    partitions: Vec<PartitionKeyMessage>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct PartitionKeyMessage {
+    #[prost(bytes = "vec", tag = "1")]
+    topic: Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    partition: u32,
+}
+
+impl From<&Vec<BrokerId>> for AssignmentMessage {
+    fn from(replicas: &Vec<BrokerId>) -> AssignmentMessage {
+        let replicas = replicas.iter().map(|broker| broker.0).collect();
+        AssignmentMessage { replicas }
+    }
+}
+
+impl AssignmentMessage {
+    pub(super) fn read(&self) -> Vec<BrokerId> {
+        self.replicas.iter().copied().map(BrokerId).collect()
+    }
+}
+
+impl From<&ElectLeaders> for ElectLeadersMessage {
+    fn from(elect: &ElectLeaders) -> ElectLeadersMessage {
+        let message = |key: &PartitionKey| PartitionKeyMessage {
+            topic: key.topic.into(),
+            partition: key.index,
+        };
+        ElectLeadersMessage {
+            unclean: elect.kind == ElectionKind::Unclean,
+            partitions: elect.partitions.iter().map(message).collect(),
+        }
+    }
+}
+
+impl ElectLeadersMessage {
+    pub(super) fn read(&self) -> Result<ElectLeaders, WireError> {
+        let read = |key: &PartitionKeyMessage| partition(&key.topic, key.partition);
+        Ok(ElectLeaders {
+            kind: match self.unclean {
+                true => ElectionKind::Unclean,
+                false => ElectionKind::Preferred,
+            },
+            partitions: self.partitions.iter().map(read).collect::<Result<_, _>>()?,
+        })
+    }
 }
 
 impl From<&MoveReplicas> for MoveReplicasMessage {

@@ -14,6 +14,7 @@ use crate::metadata::command::{
     Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic, LostWrites,
     RegisterBroker, UpdateTopic,
 };
+use crate::metadata::election::{ElectLeaders, ElectionKind};
 use crate::metadata::image::Image;
 use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
 use crate::metadata::log_ends::TellLogEnds;
@@ -116,6 +117,11 @@ fn replica_move() -> impl Strategy<Value = ReplicaMove> {
     })
 }
 
+fn assignments() -> impl Strategy<Value = Vec<Vec<BrokerId>>> {
+    let replicas = replica_move().prop_map(|one| one.replicas);
+    prop_oneof![Just(Vec::new()), proptest::collection::vec(replicas, 1..3)]
+}
+
 fn in_sync_change() -> impl Strategy<Value = InSyncChange> {
     let member = (1..4_u32, 1..20_u64).prop_map(|(broker, epoch)| peer(broker, epoch));
     let epochs = (0..3_u32, 0..4_u32);
@@ -178,6 +184,18 @@ fn command() -> impl Strategy<Value = Command> {
         }),
         4 => proptest::collection::vec(replica_move(), 0..3)
             .prop_map(|moves| Command::MoveReplicas(MoveReplicas { moves })),
+        4 => proptest::collection::vec(replica_move(), 0..3)
+            .prop_map(|moves| Command::ReassignPartitions(MoveReplicas { moves })),
+        2 => (proptest::collection::vec(replica_move(), 0..3), any::<bool>()).prop_map(|(moves, unclean)| {
+            Command::ElectLeaders(ElectLeaders {
+                kind: if unclean { ElectionKind::Unclean } else { ElectionKind::Preferred },
+                partitions: moves.iter().map(|one| one.partition).collect(),
+            })
+        }),
+        2 => (topics.clone(), assignments()).prop_map(|(number, assignments)| {
+            let topic = create(&format!("t{number}"), number, assignments.len() as u32);
+            Command::CreateTopic(CreateTopic { assignments, ..topic })
+        }),
         6 => (1..4_u32, proptest::collection::vec(in_sync_change(), 0..8)).prop_map(
             |(broker, changes)| Command::ChangeInSync(ChangeInSync {
                 broker: BrokerId(broker),
@@ -214,8 +232,9 @@ fn command() -> impl Strategy<Value = Command> {
                 Command::CreateTopic(CreateTopic { replication_factor, config, ..topic })
             }
         ),
-        4 => (topics.clone(), 0..30_u64, (proptest::option::of(0..9_u32), proptest::option::of(0..5_u32)), config()).prop_map(
-            |(number, revision, (partitions, replication_factor), config)| Command::UpdateTopic(UpdateTopic {
+        4 => (topics.clone(), 0..30_u64, (proptest::option::of(0..9_u32), proptest::option::of(0..5_u32)), config(), assignments()).prop_map(
+            |(number, revision, (partitions, replication_factor), config, assignments)| Command::UpdateTopic(UpdateTopic {
+                assignments,
                 id: topic_id(number),
                 expected_revision: Revision(revision),
                 partitions,

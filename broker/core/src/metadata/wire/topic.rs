@@ -56,6 +56,8 @@ struct PartitionMessage {
     moving_to: Vec<u32>,
     #[prost(uint32, repeated, tag = "11")]
     offline: Vec<u32>,
+    #[prost(uint32, repeated, tag = "12")]
+    moving_from: Vec<u32>,
 }
 
 /// A replica that may have lost records; no end until its broker has told it.
@@ -137,6 +139,7 @@ impl From<&Partition> for PartitionMessage {
         PartitionMessage {
             replicas: numbers(&partition.replicas),
             moving_to: numbers(&partition.moving_to),
+            moving_from: numbers(&partition.moving_from),
             leader: partition.leader.map(|leader| leader.0),
             leader_epoch: partition.leader_epoch.0,
             isr: numbers(&partition.isr),
@@ -212,6 +215,7 @@ impl PartitionMessage {
         let partition = Partition {
             replicas: ids(self.replicas),
             moving_to: ids(self.moving_to),
+            moving_from: ids(self.moving_from),
             leader: self.leader.map(BrokerId),
             leader_epoch: LeaderEpoch(self.leader_epoch),
             isr: ids(self.isr),
@@ -233,6 +237,7 @@ impl PartitionMessage {
             .iter()
             .chain(&partition.eligible)
             .chain(&partition.offline)
+            .chain(&partition.moving_from)
             .chain(&partition.leader)
             .chain(partition.last_known.keys())
             .all(of_replicas);

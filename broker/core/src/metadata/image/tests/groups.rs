@@ -128,6 +128,7 @@ fn nobody_changes_or_deletes_it() {
         expected_revision: image.topic_by_id(id).unwrap().revision,
         partitions: Some(17),
         replication_factor: None,
+        assignments: Vec::new(),
         config: crate::metadata::TopicConfig::default(),
     });
     let delete = Command::DeleteTopic(DeleteTopic { id, tiered: false });

@@ -330,6 +330,7 @@ fn commands_of_the_tier() -> Vec<Command> {
         expected_revision: Revision(3),
         partitions: None,
         replication_factor: None,
+        assignments: Vec::new(),
         config: crate::metadata::TopicConfig {
             local_retention_bytes: Some(Retention::Unbounded),
             ..crate::metadata::TopicConfig::default()

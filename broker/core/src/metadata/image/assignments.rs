@@ -1,0 +1,76 @@
+//! Replica assignments that a client chooses.
+
+use super::Image;
+use super::brokers::invalid;
+use crate::ids::BrokerId;
+use crate::limits::REPLICATION_FACTOR_MAX;
+use crate::metadata::parts::{Duty, Partition};
+use crate::metadata::refused::Refused;
+
+impl Image {
+    /// Validates the replicas of one partition. A broker that is being decommissioned may appear only if it is among `present`.
+    pub(super) fn check_assignment(
+        &self,
+        replicas: &[BrokerId],
+        present: &[BrokerId],
+    ) -> Result<(), Refused> {
+        if !(1..=REPLICATION_FACTOR_MAX as usize).contains(&replicas.len()) {
+            let allowed = format!("name 1 to {REPLICATION_FACTOR_MAX} brokers for each partition");
+            let given = format!("{} brokers", replicas.len());
+            return Err(invalid("assignments", &given, &allowed));
+        }
+        for (position, id) in replicas.iter().enumerate() {
+            let problem = match self.broker(*id) {
+                None => "is not registered; name other brokers",
+                Some(_) if replicas.iter().take(position).any(|other| other == id) => {
+                    "appears twice; name each once"
+                }
+                Some(broker) if broker.duty == Duty::Leaving && !present.contains(id) => {
+                    "is being decommissioned; name another, or undrain it"
+                }
+                Some(_) => continue,
+            };
+            return Err(rejected(replicas, &format!("broker {id} {problem}")));
+        }
+        Ok(())
+    }
+
+    /// Creates `count` partitions on the given brokers. Each needs as many replicas as the topic's factor, or
+    /// as its first partition has: the two `factors`.
+    pub(super) fn assign(
+        &self,
+        assignments: &[Vec<BrokerId>],
+        count: u32,
+        factors: [u32; 2],
+    ) -> Result<Vec<Partition>, Refused> {
+        if assignments.len() != count as usize {
+            let given = format!("{} partitions", assignments.len());
+            let allowed = format!("give one assignment for each of the {count} new partitions");
+            return Err(invalid("assignments", &given, &allowed));
+        }
+        let live = self.live_brokers();
+        let mut partitions = Vec::with_capacity(assignments.len());
+        for replicas in assignments {
+            self.check_assignment(replicas, &[])?;
+            if !factors.contains(&(replicas.len() as u32)) {
+                let [factor, _] = factors;
+                let allowed = format!("name {factor} brokers, as for other partitions");
+                return Err(rejected(replicas, &allowed));
+            }
+            if !replicas.iter().any(|id| live.has(*id)) {
+                return Err(rejected(
+                    replicas,
+                    "all of them are down; name a live broker",
+                ));
+            }
+            partitions.push(self.new_partition(replicas.clone(), &live));
+        }
+        self.check_room(&partitions)?;
+        Ok(partitions)
+    }
+}
+
+fn rejected(replicas: &[BrokerId], allowed: &str) -> Refused {
+    let ids: Vec<String> = replicas.iter().map(ToString::to_string).collect();
+    invalid("assignments", &ids.join(","), allowed)
+}

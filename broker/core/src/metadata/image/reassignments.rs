@@ -1,0 +1,128 @@
+//! Moves with the rules of Kafka's partition reassignments. They proceed as all moves do, see `moves.rs`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::Image;
+use super::brokers::invalid;
+use super::moves::check_command_size;
+use super::placement::too_many_partitions;
+use crate::ids::{BrokerId, TopicId};
+use crate::limits::BROKER_PARTITIONS_MAX;
+use crate::metadata::applied::Applied;
+use crate::metadata::moves::{MoveReplicas, Reassignment, ReplicaMove};
+use crate::metadata::parts::Partition;
+use crate::metadata::refused::Refused;
+
+impl Image {
+    /// Validates one entry of [`crate::metadata::Command::ReassignPartitions`], and returns its target replicas.
+    pub fn check_reassignment(&self, one: &ReplicaMove) -> Result<Vec<BrokerId>, Refused> {
+        let id = TopicId(one.partition.topic);
+        let topic = self.names.get(&id).and_then(|name| self.topic(name));
+        let partition = self.partition(one.partition);
+        let (topic, partition) = topic.zip(partition).ok_or(Refused::TopicNotFound { id })?;
+        let target = match one.replicas.is_empty() {
+            true => partition.replicas_after_cancellation(),
+            false => one.replicas.clone(),
+        };
+        let present = partition.final_replicas();
+        self.check_assignment(&target, present)?;
+        let min_in_sync = topic.config.min_in_sync_replicas.unwrap_or(1) as usize;
+        if target.len() < present.len().min(min_in_sync) {
+            let allowed = format!(
+                "topic {} requires {min_in_sync} replicas in sync; lower min_in_sync_replicas (min.insync.replicas) first",
+                topic.name
+            );
+            let given = target.len().to_string();
+            return Err(invalid("replication_factor", &given, &allowed));
+        }
+        Ok(target)
+    }
+
+    pub(super) fn reassign_partitions(&mut self, moves: &MoveReplicas) -> Result<Applied, Refused> {
+        check_command_size(moves.moves.len())?;
+        let mut targets = BTreeMap::new();
+        for one in &moves.moves {
+            targets.insert(one.partition, self.check_reassignment(one)?);
+        }
+        let mut held: BTreeMap<BrokerId, usize> =
+            self.brokers().map(|it| (it.id, it.replicas)).collect();
+        for (key, target) in &targets {
+            let partition = self.partition(*key).expect("it was validated");
+            for new in target.iter().filter(|id| !partition.replicas.contains(id)) {
+                let held = held.entry(*new).or_default();
+                *held += 1;
+                if *held > BROKER_PARTITIONS_MAX {
+                    return Err(too_many_partitions());
+                }
+            }
+        }
+
+        let (before, level) = (self.clone(), self.feature_level);
+        let mut resized = BTreeSet::new();
+        for (key, target) in targets {
+            let partition = self.partition_mut(key).expect("it was validated");
+            if target.len() != partition.final_replicas().len() {
+                resized.insert(TopicId(key.topic));
+            }
+            let is_reordering = target.len() == partition.replicas.len()
+                && target.iter().all(|id| partition.replicas.contains(id));
+            partition.change(|partition| match is_reordering {
+                true => {
+                    partition.replicas = target;
+                    partition.set_target(Vec::new(), level);
+                }
+                false => partition.set_target(target, level),
+            });
+        }
+        for id in resized {
+            self.update_factor(id);
+        }
+        self.go_on_moving();
+        Ok(match *self == before {
+            true => Applied::Nothing,
+            false => Applied::ReplicasMove,
+        })
+    }
+
+    /// Sets a topic's factor to that of its smallest partition, which the default minimum ISR then follows.
+    fn update_factor(&mut self, id: TopicId) {
+        let revision = self.next_revision();
+        let topic = Arc::make_mut(self.topic_mut(id).expect("it was validated"));
+        let factors = topic.partitions.iter().map(|it| it.final_replicas().len());
+        topic.replication_factor = factors.min().expect("a topic has partitions") as u32;
+        topic.two_in_sync &= topic.replication_factor > 2;
+        topic.revision = revision;
+        topic.note_growth();
+        topic.apply_min_in_sync();
+    }
+}
+
+impl Partition {
+    /// The move in progress, if it adds or removes a replica.
+    pub fn reassignment(&self) -> Option<Reassignment> {
+        // Without a record of the origin, the replicas that still copy the log count as new.
+        let origin = match self.moving_from.is_empty() {
+            true => &self.isr,
+            false => &self.moving_from,
+        };
+        let difference = |all: &[BrokerId], others: &[BrokerId]| {
+            let mut ids = all.to_vec();
+            ids.retain(|id| !others.contains(id));
+            ids.sort();
+            ids
+        };
+        let adding = difference(&self.moving_to, origin);
+        let removing = difference(&self.replicas, self.final_replicas());
+        (!adding.is_empty() || !removing.is_empty()).then_some(Reassignment { adding, removing })
+    }
+
+    fn replicas_after_cancellation(&self) -> Vec<BrokerId> {
+        if !self.moving_from.is_empty() {
+            return self.moving_from.clone();
+        }
+        let mut stopped = self.clone();
+        stopped.stop_moving();
+        stopped.final_replicas().to_vec()
+    }
+}

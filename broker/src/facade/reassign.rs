@@ -1,0 +1,112 @@
+//! Reassignments and leader elections for many partitions at once. Each partition has its own result.
+
+use std::collections::HashMap;
+
+use headwater_core::ids::TopicId;
+use headwater_core::limits::MOVES_PER_COMMAND_MAX;
+use headwater_core::metadata::{
+    Command, ElectLeaders, Election, ElectionKind, Image, MoveReplicas, ReplicaMove,
+};
+use headwater_log::PartitionKey;
+
+use super::Broker;
+use crate::auth::{Action, Principal, Resource};
+use crate::error::BrokerError;
+
+/// Attempts to propose a batch, which one topic that is deleted or changed meanwhile fails as a whole.
+const ATTEMPTS_MAX: usize = 5;
+
+impl Broker {
+    /// Starts or cancels reassignments, see [`Command::ReassignPartitions`]. Returns a result for each, in order.
+    pub async fn reassign_partitions(
+        &self,
+        principal: &Principal,
+        moves: &[ReplicaMove],
+    ) -> Result<Vec<Result<(), BrokerError>>, BrokerError> {
+        self.authorize(principal, Action::Administer, Resource::Cluster)?;
+        let mut results = Vec::with_capacity(moves.len());
+        for batch in moves.chunks(MOVES_PER_COMMAND_MAX) {
+            results.extend(self.reassign_batch(batch).await?);
+        }
+        Ok(results)
+    }
+
+    async fn reassign_batch(
+        &self,
+        batch: &[ReplicaMove],
+    ) -> Result<Vec<Result<(), BrokerError>>, BrokerError> {
+        let mut attempts = 0;
+        loop {
+            let results = self.check_reassignments(&self.image(), batch);
+            let valid = batch.iter().zip(&results).filter(|(_, it)| it.is_ok());
+            let moves: Vec<_> = valid.map(|(one, _)| one.clone()).collect();
+            if moves.is_empty() {
+                return Ok(results);
+            }
+            attempts += 1;
+            let command = Command::ReassignPartitions(MoveReplicas { moves });
+            match self.propose_at_level(command).await {
+                Err(BrokerError::Metadata(_)) if attempts < ATTEMPTS_MAX => {}
+                proposed => return proposed.map(|()| results),
+            }
+        }
+    }
+
+    fn check_reassignments(
+        &self,
+        image: &Image,
+        moves: &[ReplicaMove],
+    ) -> Vec<Result<(), BrokerError>> {
+        // The check visits all partitions of a topic, so it runs once for each.
+        let mut unreachable = HashMap::new();
+        let check = |one: &ReplicaMove| {
+            let target = image.check_reassignment(one)?;
+            let topic = image.topic_by_id(TopicId(one.partition.topic));
+            let topic = topic.expect("it was validated");
+            let present = &topic.partitions[one.partition.index as usize].replicas;
+            if target.iter().all(|id| present.contains(id)) {
+                return Ok(());
+            }
+            let problem = unreachable.entry(topic.id).or_insert_with(|| {
+                let reach = self.check_reach("replicas", topic);
+                reach.err().map(|error| error.to_string())
+            });
+            let error = |problem| Err(BrokerError::invalid("assignments", problem));
+            problem.as_deref().map_or(Ok(()), error)
+        };
+        moves.iter().map(check).collect()
+    }
+
+    /// Holds elections. Returns the outcome of each, in order; `None` for a partition that is gone.
+    pub async fn elect_leaders(
+        &self,
+        principal: &Principal,
+        kind: ElectionKind,
+        partitions: &[PartitionKey],
+    ) -> Result<Vec<Option<Election>>, BrokerError> {
+        self.authorize(principal, Action::Administer, Resource::Cluster)?;
+        let before = self.image();
+        let has_winner =
+            |key: &PartitionKey| matches!(before.election(*key, kind), Some(Election::Winner(_)));
+        let due: Vec<PartitionKey> = partitions.iter().copied().filter(has_winner).collect();
+        if kind == ElectionKind::Unclean && !due.is_empty() {
+            let partitions = due.len();
+            tracing::warn!(%principal, partitions, "an unclean election was requested; it can lose acknowledged records");
+        }
+        for batch in due.chunks(MOVES_PER_COMMAND_MAX) {
+            let partitions = batch.to_vec();
+            let command = Command::ElectLeaders(ElectLeaders { kind, partitions });
+            self.propose_at_level(command).await?;
+        }
+        let after = self.image();
+        let outcome = |key: &PartitionKey| match before.election(*key, kind)? {
+            // The candidate may have failed before the command was applied.
+            Election::Winner(_) => Some(match after.election(*key, kind)? {
+                Election::NotNeeded => Election::Winner(after.partition(*key)?.leader?),
+                _ => Election::NoCandidate,
+            }),
+            unchanged => Some(unchanged),
+        };
+        Ok(partitions.iter().map(outcome).collect())
+    }
+}

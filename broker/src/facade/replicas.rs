@@ -1,0 +1,40 @@
+//! Reports on the replicas that this broker holds, as leader or follower.
+
+use std::collections::BTreeMap;
+
+use headwater_log::{ActiveProducer, PartitionKey};
+
+use super::Broker;
+
+/// A broker's data directory.
+pub struct LogDir {
+    /// Its path on that broker.
+    pub path: String,
+    /// The size of its file system.
+    pub total_bytes: u64,
+    /// The free space of its file system.
+    pub free_bytes: u64,
+    /// The bytes of each open replica, without segments that are only in the tier.
+    pub sizes: BTreeMap<PartitionKey, u64>,
+}
+
+impl Broker {
+    /// This broker's data directory.
+    pub(crate) fn log_dir(&self) -> LogDir {
+        let space = self.storage.space();
+        let handles = self.registry.handles().into_iter();
+        let sizes = handles.filter_map(|it| Some((it.key, it.published()?.size_bytes)));
+        LogDir {
+            path: self.settings.data_dir.display().to_string(),
+            total_bytes: space.total_bytes,
+            free_bytes: space.free_bytes,
+            sizes: sizes.collect(),
+        }
+    }
+
+    /// The producers that the local replica knows; `None` if this broker has no open replica of the partition.
+    pub(crate) async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>> {
+        let handle = self.registry.get(key).filter(|_| self.holds(key))?;
+        handle.active_producers().await
+    }
+}

@@ -1,0 +1,126 @@
+//! `ReplicaService`, and its callers.
+
+use std::sync::Arc;
+
+use headwater_core::ids::BrokerId;
+use headwater_log::{ActiveProducer, PartitionKey};
+use headwater_proto::internal::v1;
+use headwater_proto::internal::v1::replica_service_client::ReplicaServiceClient;
+use headwater_proto::internal::v1::replica_service_server::ReplicaService;
+use tonic::{Request, Response, Status};
+use uuid::Uuid;
+
+use super::Service;
+use crate::facade::{Broker, LogDir};
+use crate::limits::{REPORT_BYTES_MAX, REPORT_TIMEOUT};
+
+#[tonic::async_trait]
+impl ReplicaService for Service {
+    async fn describe_log_dir(
+        &self,
+        _: Request<v1::DescribeLogDirRequest>,
+    ) -> Result<Response<v1::DescribeLogDirResponse>, Status> {
+        let dir = self.broker.log_dir();
+        let size = |(key, size_bytes)| v1::ReplicaSize {
+            key: Some(key_to_wire(key)),
+            size_bytes,
+        };
+        Ok(Response::new(v1::DescribeLogDirResponse {
+            path: dir.path,
+            total_bytes: dir.total_bytes,
+            free_bytes: dir.free_bytes,
+            replicas: dir.sizes.into_iter().map(size).collect(),
+        }))
+    }
+
+    async fn list_producers(
+        &self,
+        request: Request<v1::ListProducersRequest>,
+    ) -> Result<Response<v1::ListProducersResponse>, Status> {
+        let key = key(request.into_inner().key);
+        let key = key.ok_or_else(|| Status::invalid_argument("key: a topic id has 16 bytes"))?;
+        let producers = self.broker.active_producers(key).await;
+        let producers = producers.ok_or_else(|| Status::not_found("the replica is not open"))?;
+        let to_wire = |producer: ActiveProducer| v1::ActiveProducer {
+            id: producer.id,
+            epoch: producer.epoch.into(),
+            last_sequence: producer.last_sequence,
+            append_time_ms: producer.append_time_ms,
+        };
+        let producers = producers.into_iter().map(to_wire).collect();
+        Ok(Response::new(v1::ListProducersResponse { producers }))
+    }
+}
+
+impl Broker {
+    /// The data directory of every broker, by id; `None` for one that does not respond.
+    pub(crate) async fn all_log_dirs(self: &Arc<Self>) -> Vec<(BrokerId, Option<LogDir>)> {
+        let service = Service {
+            broker: self.clone(),
+        };
+        let call = |channel, request| async move {
+            let client = ReplicaServiceClient::new(channel);
+            let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
+            client.describe_log_dir(request).await
+        };
+        let (others, request) = (service.other_brokers(), v1::DescribeLogDirRequest {});
+        let responses = service.fan_out(others, REPORT_TIMEOUT, request, call).await;
+        let mut dirs = vec![(self.identity.broker_id, Some(self.log_dir()))];
+        for (id, response) in responses.answered {
+            let size = |replica: v1::ReplicaSize| Some((key(replica.key)?, replica.size_bytes));
+            let dir = LogDir {
+                path: response.path,
+                total_bytes: response.total_bytes,
+                free_bytes: response.free_bytes,
+                sizes: response.replicas.into_iter().filter_map(size).collect(),
+            };
+            dirs.push((id, Some(dir)));
+        }
+        let silent = responses.unanswered.iter();
+        dirs.extend(silent.map(|broker| (BrokerId(broker.broker_id as u32), None)));
+        dirs.sort_by_key(|(id, _)| *id);
+        dirs
+    }
+
+    /// The producers that another broker's replica knows; `None` if it does not respond with them.
+    pub(crate) async fn remote_producers(
+        self: &Arc<Self>,
+        broker: BrokerId,
+        key: PartitionKey,
+    ) -> Option<Vec<ActiveProducer>> {
+        let service = Service {
+            broker: self.clone(),
+        };
+        let call = |channel, request| async move {
+            let client = ReplicaServiceClient::new(channel);
+            let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
+            client.list_producers(request).await
+        };
+        let key = Some(key_to_wire(key));
+        let request = v1::ListProducersRequest { key };
+        let responses = service.fan_out([broker], REPORT_TIMEOUT, request, call);
+        let (_, response) = responses.await.answered.pop()?;
+        let read = |producer: v1::ActiveProducer| ActiveProducer {
+            id: producer.id,
+            epoch: producer.epoch as i16,
+            last_sequence: producer.last_sequence,
+            append_time_ms: producer.append_time_ms,
+        };
+        Some(response.producers.into_iter().map(read).collect())
+    }
+}
+
+fn key_to_wire(key: PartitionKey) -> v1::ReplicaKey {
+    v1::ReplicaKey {
+        topic_id: key.topic.as_bytes().to_vec().into(),
+        partition: key.index,
+    }
+}
+
+fn key(wire: Option<v1::ReplicaKey>) -> Option<PartitionKey> {
+    let wire = wire?;
+    Some(PartitionKey {
+        topic: Uuid::from_slice(&wire.topic_id).ok()?,
+        index: wire.partition,
+    })
+}

@@ -1,0 +1,54 @@
+//! Lists of brokers in requests and responses.
+
+use headwater_core::ids::BrokerId;
+use headwater_kafka::messages::create_topics::CreatableReplicaAssignment;
+
+use super::Caller;
+use crate::error::BrokerError;
+
+pub(super) fn broker_ids(brokers: &[BrokerId]) -> Vec<i32> {
+    brokers.iter().map(|broker| broker.0 as i32).collect()
+}
+
+/// The replicas of one partition. The metadata validates the rest.
+pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
+    if ids.is_empty() {
+        return Err(BrokerError::invalid(
+            "assignments",
+            "name at least one broker for each partition",
+        ));
+    }
+    let read = |id: &i32| {
+        let unknown = |_| BrokerError::invalid("assignments", format!("{id} is not a broker id"));
+        u32::try_from(*id).map(BrokerId).map_err(unknown)
+    };
+    ids.iter().map(read).collect()
+}
+
+/// The replicas of new partitions; `None` leaves the placement to the cluster. That is also meant by a client that sees the
+/// cluster as one broker and names only that one.
+pub(super) fn of_new_partitions(
+    caller: &Caller,
+    lists: &[&[i32]],
+) -> Result<Option<Vec<Vec<BrokerId>>>, BrokerError> {
+    let whole_cluster = [caller.node_id()];
+    if caller.sees_one() && !lists.is_empty() && lists.iter().all(|ids| *ids == whole_cluster) {
+        return Ok(None);
+    }
+    let all = lists.iter().map(|ids| replicas(ids));
+    all.collect::<Result<_, _>>().map(Some)
+}
+
+/// The lists of a new topic, in the order of its partitions.
+pub(super) fn by_index(given: &[CreatableReplicaAssignment]) -> Result<Vec<&[i32]>, BrokerError> {
+    let mut sorted: Vec<_> = given.iter().collect();
+    sorted.sort_by_key(|assignment| assignment.partition_index);
+    if (0..)
+        .zip(&sorted)
+        .any(|(index, it)| it.partition_index != index)
+    {
+        let message = format!("name each partition from 0 to {} once", given.len() - 1);
+        return Err(BrokerError::invalid("assignments", message));
+    }
+    Ok(sorted.iter().map(|it| it.broker_ids.as_slice()).collect())
+}

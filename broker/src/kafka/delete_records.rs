@@ -1,0 +1,72 @@
+//! `DeleteRecords`: moves the starts of logs.
+
+use std::collections::BTreeMap;
+
+use headwater_core::metadata::CleanupPolicy;
+use headwater_kafka::messages::delete_records::{
+    DeleteRecordsPartitionResult, DeleteRecordsTopicResult,
+};
+use headwater_kafka::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
+use headwater_kafka::{ErrorCode, Str};
+use headwater_record::Offset;
+
+use super::error::told_or_unknown;
+use super::{Caller, names};
+use crate::auth::Action;
+use crate::error::BrokerError;
+
+const HIGH_WATERMARK: i64 = -1;
+
+pub(super) async fn delete(
+    caller: &Caller,
+    request: DeleteRecordsRequest,
+) -> DeleteRecordsResponse {
+    // Of several entries for one partition, the last counts.
+    let mut offsets: BTreeMap<Str, BTreeMap<i32, i64>> = BTreeMap::new();
+    for topic in request.topics {
+        for partition in topic.partitions {
+            let of_topic = offsets.entry(topic.name.clone()).or_default();
+            of_topic.insert(partition.partition_index, partition.offset);
+        }
+    }
+    let mut topics = Vec::new();
+    for (name, offsets) in offsets {
+        let mut partitions = Vec::new();
+        for (partition_index, offset) in offsets {
+            let deleted = delete_one(caller, &name, partition_index, offset).await;
+            partitions.push(DeleteRecordsPartitionResult {
+                partition_index,
+                low_watermark: deleted.map_or(-1, Offset::to_i64),
+                error_code: deleted.err().unwrap_or(0),
+            });
+        }
+        topics.push(DeleteRecordsTopicResult { name, partitions });
+    }
+    DeleteRecordsResponse {
+        topics,
+        ..Default::default()
+    }
+}
+
+/// Returns the new log start, or an error code.
+async fn delete_one(
+    caller: &Caller,
+    name: &str,
+    partition: i32,
+    offset: i64,
+) -> Result<Offset, i16> {
+    let (broker, principal, image) = (&caller.broker, &caller.principal, caller.broker.image());
+    let code = |error: BrokerError| told_or_unknown(caller, &error).0;
+    let topic = names::topic(caller, &image, Action::Administer, name).map_err(code)?;
+    broker.way_of(principal, topic, partition).map_err(code)?;
+    // Connect and Streams keep their state in compacted topics.
+    if broker.effective(topic).cleanup_policy == CleanupPolicy::Compact {
+        return Err(ErrorCode::PolicyViolation.into());
+    }
+    let before = Offset::from_i64(offset);
+    if before.is_none() && offset != HIGH_WATERMARK {
+        return Err(ErrorCode::OffsetOutOfRange.into());
+    }
+    let deleted = broker.delete_records(principal, topic.name.as_str(), partition, before);
+    deleted.await.map_err(code)
+}

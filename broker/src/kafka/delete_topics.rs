@@ -1,0 +1,100 @@
+//! `DeleteTopics`, by name or by id.
+
+use std::collections::BTreeSet;
+
+use headwater_core::metadata::{Image, Topic};
+use headwater_core::reason::Reason;
+use headwater_kafka::messages::delete_topics::{DeletableTopicResult, DeleteTopicState};
+use headwater_kafka::messages::{DeleteTopicsRequest, DeleteTopicsResponse};
+use headwater_kafka::{ErrorCode, Str};
+use uuid::Uuid;
+
+use super::error::{Failure, failure, told_or_unknown};
+use super::{Caller, names, repeated};
+use crate::auth::Action;
+use crate::error::BrokerError;
+
+/// An entry of the request: a name or an id.
+type Entry = (Option<Str>, Uuid);
+
+pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> DeleteTopicsResponse {
+    let by_name = request.topic_names.into_iter();
+    let by_name = by_name.map(|name| (Some(name), Uuid::nil()));
+    let either = request.topics.into_iter();
+    let either = either.map(|DeleteTopicState { name, topic_id }| (name, topic_id));
+    let entries: Vec<Entry> = either.chain(by_name).collect();
+    let repeated = repeated(entries.iter());
+    let ids = entries.iter().filter(|(name, _)| name.is_none());
+    let ids: BTreeSet<Uuid> = ids.map(|(_, id)| *id).collect();
+
+    let image = caller.broker.image();
+    let names = entries
+        .iter()
+        .filter(|it| it.1.is_nil() && !repeated.contains(it));
+    let named = names.filter_map(|entry| find(caller, &image, entry).ok());
+    let named: BTreeSet<Uuid> = named.map(|topic| topic.id.0).collect();
+    let mut answered = BTreeSet::new();
+    let mut responses = Vec::new();
+    for entry in &entries {
+        let (mut name, mut topic_id) = entry.clone();
+        let result = if name.is_some() != topic_id.is_nil() {
+            Err(invalid("give either a name or a topic id"))
+        } else if !answered.insert(entry) {
+            continue;
+        } else if repeated.contains(entry) {
+            Err(invalid("the topic appears more than once; name it once"))
+        } else if named.contains(&topic_id) {
+            // The entry with its name reports the conflict.
+            continue;
+        } else {
+            match find(caller, &image, entry) {
+                Ok(topic) => {
+                    let is_twice = name.is_some() && ids.contains(&topic.id.0);
+                    name.get_or_insert_with(|| names::shown(caller, &topic.name).into());
+                    topic_id = topic.id.0;
+                    match is_twice {
+                        true => Err(invalid("the topic appears by name and by id; give one")),
+                        false => delete_one(caller, topic, entry).await,
+                    }
+                }
+                Err(error) => Err(report(caller, entry, &error)),
+            }
+        };
+        let (error_code, error_message) = result.err().unwrap_or_default();
+        responses.push(DeletableTopicResult {
+            name,
+            topic_id,
+            error_code,
+            error_message,
+        });
+    }
+    DeleteTopicsResponse {
+        responses,
+        ..Default::default()
+    }
+}
+
+fn find<'a>(caller: &Caller, image: &'a Image, entry: &Entry) -> Result<&'a Topic, BrokerError> {
+    match entry {
+        (Some(name), _) => names::topic(caller, image, Action::Administer, name),
+        (None, id) => names::topic_by_id(caller, image, *id),
+    }
+}
+
+async fn delete_one(caller: &Caller, topic: &Topic, entry: &Entry) -> Result<(), Failure> {
+    let (broker, id) = (&caller.broker, topic.id.to_string());
+    let deleted = broker.delete_topic(&caller.principal, topic.name.as_str(), &id);
+    deleted.await.map_err(|error| report(caller, entry, &error))
+}
+
+fn report(caller: &Caller, (name, _): &Entry, error: &BrokerError) -> Failure {
+    let (code, message) = told_or_unknown(caller, error);
+    match name.is_none() && error.reason() == Reason::TopicNotFound {
+        true => (ErrorCode::UnknownTopicId.into(), message),
+        false => (code, message),
+    }
+}
+
+fn invalid(message: &'static str) -> Failure {
+    failure(ErrorCode::InvalidRequest, message)
+}

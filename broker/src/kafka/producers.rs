@@ -1,0 +1,84 @@
+//! `DescribeProducers`: the idempotent producers that a replica knows.
+
+use headwater_kafka::ErrorCode;
+use headwater_kafka::messages::describe_producers::{
+    PartitionResponse, ProducerState, TopicResponse,
+};
+use headwater_kafka::messages::{DescribeProducersRequest, DescribeProducersResponse};
+use headwater_log::{ActiveProducer, PartitionKey};
+
+use super::error::{Failure, failure, told};
+use super::{Caller, names};
+use crate::auth::Action;
+use crate::limits::DESCRIBED_PRODUCERS_MAX;
+
+pub(super) async fn describe(
+    caller: &Caller,
+    request: DescribeProducersRequest,
+) -> DescribeProducersResponse {
+    let image = caller.broker.image();
+    let (mut topics, mut described) = (Vec::new(), 0);
+    for entry in request.topics {
+        let topic = names::topic(caller, &image, Action::Consume, &entry.name);
+        let topic = topic.map_err(|error| told(caller, &error));
+        let mut partitions = Vec::new();
+        for partition_index in entry.partition_indexes {
+            let key = topic.clone().and_then(|topic| {
+                names::partition(Some(topic), partition_index).map_err(|(code, _)| (code, None))
+            });
+            let producers = match key {
+                Ok(_) if described >= DESCRIBED_PRODUCERS_MAX => Err(too_many()),
+                Ok(key) => producers(caller, key).await,
+                Err(failure) => Err(failure),
+            };
+            let (error_code, error_message) = producers.as_ref().err().cloned().unwrap_or_default();
+            let producers = producers.unwrap_or_default();
+            described += producers.len();
+            partitions.push(PartitionResponse {
+                partition_index,
+                error_code,
+                error_message,
+                active_producers: producers.iter().map(state).collect(),
+            });
+        }
+        topics.push(TopicResponse {
+            name: entry.name,
+            partitions,
+        });
+    }
+    DescribeProducersResponse {
+        topics,
+        ..Default::default()
+    }
+}
+
+/// Any replica responds, as in Kafka. For a client that sees the cluster as one broker, the leader does.
+async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProducer>, Failure> {
+    let broker = &caller.broker;
+    let leader = broker.image().partition(key).and_then(|it| it.leader);
+    let remote = leader.filter(|id| caller.sees_one() && *id != broker.identity.broker_id);
+    let producers = match remote {
+        Some(leader) => broker.remote_producers(leader, key).await,
+        None => broker.active_producers(key).await,
+    };
+    producers.ok_or((ErrorCode::NotLeaderOrFollower.into(), None))
+}
+
+fn too_many() -> Failure {
+    let message = format!(
+        "a response ends after {DESCRIBED_PRODUCERS_MAX} producers; request fewer partitions"
+    );
+    failure(ErrorCode::PolicyViolation, message)
+}
+
+fn state(producer: &ActiveProducer) -> ProducerState {
+    ProducerState {
+        producer_id: producer.id,
+        producer_epoch: producer.epoch.into(),
+        last_sequence: producer.last_sequence,
+        last_timestamp: producer.append_time_ms,
+        // There are no transactions.
+        coordinator_epoch: -1,
+        current_txn_start_offset: -1,
+    }
+}
