@@ -8,7 +8,7 @@ use super::Broker;
 
 /// A broker's data directory.
 pub struct LogDir {
-    /// Its path on that broker.
+    /// Its absolute path on that broker.
     pub path: String,
     /// The size of its file system.
     pub total_bytes: u64,
@@ -24,8 +24,10 @@ impl Broker {
         let space = self.storage.space();
         let handles = self.registry.handles().into_iter();
         let sizes = handles.filter_map(|it| Some((it.key, it.published()?.size_bytes)));
+        let configured = &self.settings.data_dir;
+        let path = std::path::absolute(configured).unwrap_or_else(|_| configured.clone());
         LogDir {
-            path: self.settings.data_dir.display().to_string(),
+            path: path.display().to_string(),
             total_bytes: space.total_bytes,
             free_bytes: space.free_bytes,
             sizes: sizes.collect(),

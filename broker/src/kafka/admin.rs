@@ -126,11 +126,6 @@ async fn create_one(
     validate_only: bool,
 ) -> Result<Topic, BrokerError> {
     let name = new_name(caller, &asked.name, similar)?.to_string();
-    if let Some(config) = asked.configs.iter().find(|config| config.value.is_none()) {
-        let problem = "is null; give a value, or leave it out".to_owned();
-        let name = config.name.to_string();
-        return Err(BrokerError::Setting { name, problem });
-    }
     let given = asked.configs.iter();
     let given = given.map(|config| (&*config.name, config.value.as_deref()));
     let mut plan = TopicPlan {

@@ -23,7 +23,7 @@
       body: {Topics: [{Name: null, TopicId: $topic_id}]}
 
 - api: DescribeCluster
-  versions: 0-1
+  versions: 0-2
   varies: [ClusterId, ControllerId]
   requests:
     - states: [shared-topic]
@@ -66,6 +66,12 @@
         /Resources/0/ResourceName: ["77"]
       # Kafka lists 340 settings, with paths and ports.
       skip: [Resources.ConfigurationKeys null, Resources.ConfigurationKeys empty]
+
+- api: DescribeProducers
+  versions: "0"
+  requests:
+    - states: [shared-topic, missing-topic, wrong-broker]
+      body: {Topics: [{Name: $topic, PartitionIndexes: [0]}]}
 
 - api: ElectLeaders
   versions: 0-2
