@@ -1,6 +1,6 @@
 # Responses of Apache Kafka, recorded by the test in ../main.rs. Do not edit.
 - cases:
-    0 1:
+    0 1 2:
     - 'shared-topic: IncludeClusterAuthorizedOperations true'
   response:
     Brokers.length: 3
@@ -20,9 +20,11 @@
     ClusterId: set
     ControllerId: set
 - cases:
-    0 1:
+    0 1 2:
     - 'shared-topic: unknown tag'
     - 'shared-topic: valid'
+    '2':
+    - 'shared-topic: IncludeFencedBrokers true'
   response:
     Brokers.length: 3
     Brokers[0].BrokerId: 1
@@ -40,12 +42,12 @@
     ClusterId: set
     ControllerId: set
 - cases:
-    '1':
+    1 2:
     - 'shared-topic: EndpointType = 2'
   response:
     ErrorCode: 114
 - cases:
-    '1':
+    1 2:
     - 'shared-topic: EndpointType maximum'
     - 'shared-topic: EndpointType minimum'
     - 'shared-topic: EndpointType negative'
