@@ -201,9 +201,6 @@ pub enum BrokerError {
         /// Where clients connect to that one; empty if it is not known.
         address: String,
     },
-    /// A request that only members may send has an empty member id.
-    #[error("member_id is empty: the client is not a member of the group")]
-    NoMemberId,
     /// The coordinator of a group has refused.
     #[error(transparent)]
     Group(Box<group::Refusal>),
@@ -299,7 +296,6 @@ impl BrokerError {
             BrokerError::NoQuorum => Reason::QuorumLost,
             BrokerError::CommandUnknown => Reason::ChangeUnknown,
             BrokerError::CoordinatedElsewhere { .. } => Reason::NotCoordinator,
-            BrokerError::NoMemberId => Reason::UnknownMember,
             BrokerError::Group(refusal) => refusal.reason(),
             BrokerError::CreditExceeded { .. } => Reason::CreditExceeded,
             BrokerError::Draining => Reason::Draining,

@@ -84,6 +84,7 @@ fn add_group(coordinator: &mut Coordinator, number: u32, topic: &TopicName) -> R
         offset: Offset::new(7),
         leader_epoch: None,
         metadata: "".into(),
+        sentinel: None,
     };
     let offsets = assignment
         .partitions

@@ -8,12 +8,14 @@ mod view;
 
 pub use begin::{Beginning, ReadElsewhere};
 pub use classic::ClassicJoin;
+use headwater_core::group::classic::Request as ClassicRequest;
+use headwater_core::group::limits::GROUP_NAME_BYTES_MAX;
 use headwater_core::group::{
     Answer, GroupDescription, GroupKey, KeyError, Progress, Refusal, Request,
 };
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
-use headwater_core::metadata::{Command, CreateGroupsTopic, GROUPS_LEVEL};
+use headwater_core::metadata::{Command, CreateGroupsTopic, GROUPS_LEVEL, KAFKA_LEVEL};
 pub use reset::{Reset, ResetTo};
 use uuid::Uuid;
 pub use view::{GroupView, Lag, PartitionView};
@@ -26,6 +28,16 @@ use crate::forward::GroupQuestion;
 impl Broker {
     /// Reads a group's name. An empty namespace is the default one.
     pub fn group_key(&self, namespace: &str, name: &str) -> Result<GroupKey, BrokerError> {
+        if name.is_empty() {
+            let (what, max) = ("group's name", GROUP_NAME_BYTES_MAX);
+            let error = KeyError::Empty { what, max };
+            return Err(BrokerError::invalid("group", error.to_string()));
+        }
+        self.kafka_group_key(namespace, name)
+    }
+
+    /// The same, but the name may be empty: old Kafka clients commit under that name.
+    pub fn kafka_group_key(&self, namespace: &str, name: &str) -> Result<GroupKey, BrokerError> {
         let namespace = match namespace {
             "" => &self.settings.default_namespace,
             given => given,
@@ -56,6 +68,10 @@ impl Broker {
             Request::DeleteOffsets(_) | Request::Delete => Action::Administer,
         };
         self.authorize(principal, action, Resource::Group(group))?;
+        if needs_kafka_level(group, &request) && self.image().feature_level() < KAFKA_LEVEL {
+            let raise = Command::RaiseFeatureLevel { level: KAFKA_LEVEL };
+            self.metadata.propose_repeatable(raise).await?;
+        }
         if self.image().groups_topic().is_none() {
             match request {
                 Request::Join(_) | Request::Commit { .. } | Request::Classic(_) => {
@@ -196,5 +212,16 @@ impl Broker {
             .propose_repeatable(Command::CreateGroupsTopic(create))
             .await?;
         Ok(())
+    }
+}
+
+/// Earlier brokers cannot replay a group without a name, and would read a sentinel as offset 0.
+fn needs_kafka_level(group: &GroupKey, request: &Request) -> bool {
+    match request {
+        Request::Commit { offsets, .. }
+        | Request::Classic(ClassicRequest::Commit { offsets, .. }) => {
+            group.name().is_empty() || offsets.iter().any(|(_, it)| it.sentinel.is_some())
+        }
+        _ => false,
     }
 }

@@ -109,6 +109,7 @@ fn read(
         offset: Offset::from_i64(offset.offset).ok_or_else(negative)?,
         leader_epoch: convert::leader_epoch(offset.leader_epoch)?,
         metadata: offset.metadata.as_str().into(),
+        sentinel: None,
     };
     Ok((key, committed))
 }

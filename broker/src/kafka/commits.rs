@@ -25,7 +25,7 @@ use headwater_record::Offset;
 
 use super::error::{code, coordinator_code};
 use super::fetch::epoch;
-use super::members::speaker;
+use super::group_ids::member;
 use super::{Caller, distinct, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -33,9 +33,17 @@ use crate::partition::read::Position;
 
 /// From this version on places of many groups are asked for at once.
 const MANY_SINCE: i16 = 8;
+/// Earlier OffsetFetch responses have error codes only for partitions.
+const GROUP_ERROR_SINCE: i16 = 2;
+/// Earlier OffsetCommit responses report a missing group as a wrong generation.
+const GROUP_NOT_FOUND_SINCE: i16 = 9;
 
 /// Commits offsets. Each partition is judged alone.
-pub(super) async fn commit(caller: &Caller, request: OffsetCommitRequest) -> OffsetCommitResponse {
+pub(super) async fn commit(
+    caller: &Caller,
+    version: i16,
+    request: OffsetCommitRequest,
+) -> OffsetCommitResponse {
     let image = caller.broker.image();
     let mut judged = Judged::default();
     for asked in &request.topics {
@@ -47,46 +55,70 @@ pub(super) async fn commit(caller: &Caller, request: OffsetCommitRequest) -> Off
                 &asked.name,
                 partition.partition_index,
             );
-            judged.add(caller, key.and_then(|key| Ok((key, offset(partition)?))));
+            judged.add(caller, key.map(|key| (key, offset(partition))));
         }
     }
     let offsets = std::mem::take(&mut judged.accepted);
-    let committed = async {
-        let (broker, principal) = (&caller.broker, &caller.principal);
-        let group = caller.group(&request.group_id)?;
-        // Tools that set the offsets of a group are no members of it.
-        if request.generation_id_or_member_epoch < 0 && request.member_id.is_empty() {
-            return broker.set_group_offsets(principal, &group, offsets).await;
-        }
-        let by = speaker(
-            &request.member_id,
-            request.group_instance_id.as_deref(),
-            request.generation_id_or_member_epoch,
-        )?;
-        broker.commit_classic(principal, &group, by, offsets).await
+    // Kafka does not ask the coordinator if it knows none of the partitions.
+    let results = match offsets.is_empty() {
+        true => Ok(Vec::new()),
+        false => store(caller, version, &request, offsets).await,
     };
-    // Admin clients and MirrorMaker 2 recognise an active group by UNKNOWN_MEMBER_ID.
-    let mut codes = judged.codes(caller, committed.await).map(|code| {
-        match code == i16::from(ErrorCode::NonEmptyGroup) {
-            true => ErrorCode::UnknownMemberId.into(),
-            false => code,
-        }
-    });
-    let topics = request.topics.into_iter().map(|asked| {
-        let partitions = asked.partitions.iter();
-        let partitions = partitions.map(|partition| OffsetCommitResponsePartition {
-            partition_index: partition.partition_index,
-            error_code: codes.next().unwrap_or_default(),
+    let mut codes = judged.codes(caller, results);
+    let topics = request.topics.into_iter();
+    let topics = topics
+        .filter(|asked| !asked.partitions.is_empty())
+        .map(|asked| {
+            let partitions = asked.partitions.iter();
+            let partitions = partitions.map(|partition| OffsetCommitResponsePartition {
+                partition_index: partition.partition_index,
+                error_code: codes.next().unwrap_or_default(),
+            });
+            OffsetCommitResponseTopic {
+                partitions: partitions.collect(),
+                name: asked.name,
+            }
         });
-        OffsetCommitResponseTopic {
-            partitions: partitions.collect(),
-            name: asked.name,
-        }
-    });
     OffsetCommitResponse {
         topics: topics.collect(),
         ..Default::default()
     }
+}
+
+/// Returns a result for each offset, or the error code for all of them.
+async fn store(
+    caller: &Caller,
+    version: i16,
+    request: &OffsetCommitRequest,
+    offsets: Vec<(PartitionKey, CommittedOffset)>,
+) -> Result<Vec<Result<(), Refusal>>, i16> {
+    let (broker, principal) = (&caller.broker, &caller.principal);
+    let to_code = |error: BrokerError| coordinator_code(caller, &error);
+    let group = caller.group(&request.group_id).map_err(to_code)?;
+    let generation = request.generation_id_or_member_epoch;
+    // Tools and consumers that assign partitions themselves have no generation. They may commit while the group is empty.
+    if generation < 0 {
+        let set = broker.set_group_offsets(principal, &group, offsets.clone());
+        match set.await {
+            Err(error) if code(&error) == ErrorCode::NonEmptyGroup => {}
+            results => return results.map_err(to_code),
+        }
+    }
+    let instance = request.group_instance_id.as_deref();
+    let by = member(&request.member_id, instance, generation);
+    let error = match broker.commit_classic(principal, &group, by, offsets).await {
+        Ok(results) => return Ok(results),
+        Err(error) => error,
+    };
+    let is_missing = code(&error) == ErrorCode::UnknownMemberId && {
+        let described = broker.describe_group(principal, &group).await;
+        described.is_err_and(|error| code(&error) == ErrorCode::GroupIdNotFound)
+    };
+    Err(match is_missing {
+        true if version >= GROUP_NOT_FOUND_SINCE => ErrorCode::GroupIdNotFound.into(),
+        true => ErrorCode::IllegalGeneration.into(),
+        false => to_code(error),
+    })
 }
 
 /// Partitions of a request, of which some are refused before the group is asked.
@@ -120,7 +152,7 @@ impl<T> Judged<T> {
     fn codes(
         self,
         caller: &Caller,
-        results: Result<Vec<Result<(), Refusal>>, BrokerError>,
+        results: Result<Vec<Result<(), Refusal>>, i16>,
     ) -> impl Iterator<Item = i16> + use<T> {
         let code = |result: Result<(), Refusal>| {
             result
@@ -129,7 +161,7 @@ impl<T> Judged<T> {
         };
         let (results, for_all) = match results {
             Ok(results) => (results.into_iter().map(code).collect(), 0),
-            Err(error) => (Vec::new(), coordinator_code(caller, &error)),
+            Err(code) => (Vec::new(), code),
         };
         let mut results = results.into_iter();
         let codes = self.codes.into_iter();
@@ -156,7 +188,7 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     let partitions = std::mem::take(&mut judged.accepted);
     let deleted = async {
         let (broker, principal) = (&caller.broker, &caller.principal);
-        let group = caller.group(&request.group_id)?;
+        let group = caller.named_group(&request.group_id)?;
         broker
             .delete_group_offsets(principal, &group, partitions)
             .await
@@ -171,17 +203,20 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
             };
         }
     };
-    let topics = request.topics.into_iter().map(|asked| {
-        let partitions = asked.partitions.iter();
-        let partitions = partitions.map(|partition| OffsetDeleteResponsePartition {
-            partition_index: partition.partition_index,
-            error_code: codes.next().unwrap_or_default(),
+    let topics = request.topics.into_iter();
+    let topics = topics
+        .filter(|asked| !asked.partitions.is_empty())
+        .map(|asked| {
+            let partitions = asked.partitions.iter();
+            let partitions = partitions.map(|partition| OffsetDeleteResponsePartition {
+                partition_index: partition.partition_index,
+                error_code: codes.next().unwrap_or_default(),
+            });
+            OffsetDeleteResponseTopic {
+                partitions: partitions.collect(),
+                name: asked.name,
+            }
         });
-        OffsetDeleteResponseTopic {
-            partitions: partitions.collect(),
-            name: asked.name,
-        }
-    });
     OffsetDeleteResponse {
         topics: topics.collect(),
         ..Default::default()
@@ -197,7 +232,7 @@ pub(super) async fn fetch(
     if version >= MANY_SINCE {
         let mut groups = Vec::new();
         for group in distinct(request.groups, |group| group.group_id.clone()) {
-            groups.push(progress(caller, group.group_id, group.topics).await);
+            groups.push(progress(caller, version, group.group_id, group.topics).await);
         }
         return OffsetFetchResponse {
             groups,
@@ -211,7 +246,7 @@ pub(super) async fn fetch(
         });
         topics.collect()
     });
-    let progress = progress(caller, request.group_id, topics).await;
+    let progress = progress(caller, version, request.group_id, topics).await;
     let topics = progress.topics.into_iter().map(|topic| {
         let partitions = topic.partitions.into_iter();
         let partitions = partitions.map(|partition| OffsetFetchResponsePartition {
@@ -236,6 +271,7 @@ pub(super) async fn fetch(
 /// Where one group is: in the partitions asked for, or in all that have an offset.
 async fn progress(
     caller: &Caller,
+    version: i16,
     group_id: Str,
     mut topics: Option<Vec<OffsetFetchRequestTopics>>,
 ) -> OffsetFetchResponseGroup {
@@ -261,9 +297,10 @@ async fn progress(
         let (broker, principal) = (&caller.broker, &caller.principal);
         broker.group_offsets(principal, &group, asked).await
     };
-    let offsets = match known.await {
-        Ok(offsets) => offsets,
-        Err(error) if code(&error) == ErrorCode::GroupIdNotFound => Vec::new(),
+    let (offsets, error_code) = match known.await {
+        Ok(offsets) => (offsets, 0),
+        Err(error) if code(&error) == ErrorCode::GroupIdNotFound => (Vec::new(), 0),
+        Err(error) if version < GROUP_ERROR_SINCE => (Vec::new(), coordinator_code(caller, &error)),
         Err(error) => {
             return OffsetFetchResponseGroup {
                 group_id,
@@ -288,7 +325,10 @@ async fn progress(
                 let indexes = topic.partition_indexes.iter();
                 let partitions = indexes.map(|index| {
                     let key = key(&topic, *index);
-                    place(*index, key.and_then(|key| known.get(&key)))
+                    OffsetFetchResponsePartitions {
+                        error_code,
+                        ..place(*index, key.and_then(|key| known.get(&key)))
+                    }
                 });
                 OffsetFetchResponseTopics {
                     partitions: partitions.collect(),
@@ -330,11 +370,7 @@ async fn log_start(caller: &Caller, image: &Image, key: PartitionKey) -> Committ
         let route = broker.way_of(&principal, topic, key.index as i32).ok()?;
         broker.resolve_at(&route, Position::Earliest).await.ok()
     };
-    CommittedOffset {
-        offset: start.await.map_or(Offset::ZERO, |start| start.offset),
-        leader_epoch: None,
-        metadata: Box::default(),
-    }
+    CommittedOffset::at(start.await.map_or(Offset::ZERO, |start| start.offset))
 }
 
 /// Where a group is in a partition; -1 where it has not begun.
@@ -346,7 +382,7 @@ fn place(
     let metadata = committed.map_or("", |committed| &committed.metadata);
     OffsetFetchResponsePartitions {
         partition_index,
-        committed_offset: committed.map_or(-1, |committed| committed.offset.to_i64()),
+        committed_offset: committed.map_or(-1, |it| it.sentinel.unwrap_or(it.offset.to_i64())),
         committed_leader_epoch: leader_epoch.map_or(-1, |epoch| epoch.0 as i32),
         metadata: Some(metadata.to_owned().into()),
         ..Default::default()
@@ -365,19 +401,13 @@ fn partition_key(
     broker.partition_key(principal, action, topic.as_str(), partition)
 }
 
-fn offset(asked: &OffsetCommitRequestPartition) -> Result<CommittedOffset, BrokerError> {
-    let offset = Offset::from_i64(asked.committed_offset);
-    let negative = || {
-        let message = format!("{} is negative", asked.committed_offset);
-        BrokerError::invalid("committed_offset", message)
-    };
-    Ok(CommittedOffset {
-        offset: offset.ok_or_else(negative)?,
-        leader_epoch: epoch(asked.committed_leader_epoch),
-        metadata: asked
-            .committed_metadata
-            .as_deref()
-            .unwrap_or_default()
-            .into(),
-    })
+fn offset(partition: &OffsetCommitRequestPartition) -> CommittedOffset {
+    let offset = Offset::from_i64(partition.committed_offset);
+    let metadata = partition.committed_metadata.as_deref();
+    CommittedOffset {
+        offset: offset.unwrap_or_default(),
+        leader_epoch: epoch(partition.committed_leader_epoch),
+        metadata: metadata.unwrap_or_default().into(),
+        sentinel: offset.is_none().then_some(partition.committed_offset),
+    }
 }

@@ -135,6 +135,7 @@ fn of_field(error: &BrokerError) -> ErrorCode {
             ErrorCode::InvalidPartitions
         }
         (_, Some("replication_factor")) => ErrorCode::InvalidReplicationFactor,
+        (_, Some("group")) => ErrorCode::InvalidGroupId,
         (_, Some("assignments")) => ErrorCode::InvalidReplicaAssignment,
         (_, Some("topic.partitions")) => ErrorCode::PolicyViolation,
         (_, Some("before_offset")) => ErrorCode::OffsetOutOfRange,
@@ -182,6 +183,7 @@ pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
     caller.broker.metrics.observe_error(error.reason());
     match code(error) {
+        Code::InvalidTopicException => Code::UnknownTopicOrPartition.into(),
         Code::NotEnoughReplicas
         | Code::NotEnoughReplicasAfterAppend
         | Code::RequestTimedOut

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use headwater_core::group::{Assignor, GroupDescription, GroupKey, GroupState};
+use headwater_core::group::{Assignor, GroupDescription, GroupKind, GroupState, GroupSummary};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::Image;
 use headwater_kafka::messages::consumer_protocol_assignment::{
@@ -22,10 +22,10 @@ use headwater_log::PartitionKey;
 
 use super::address::Address;
 use super::error::coordinator_code;
+use super::group_ids::instance_to_wire;
 use super::members::CONSUMER;
 use super::{Caller, distinct, names};
 use crate::auth::Resource;
-use crate::error::BrokerError;
 
 /// Kinds of keys that have a coordinator.
 const GROUP: i8 = 0;
@@ -122,13 +122,6 @@ pub(super) fn coordinators(
     }
 }
 
-impl Caller {
-    /// Kafka has no namespaces, so a group is in the default one.
-    pub(super) fn group(&self, name: &str) -> Result<GroupKey, BrokerError> {
-        self.broker.group_key("", name)
-    }
-}
-
 /// Kafka's word for what a group is doing.
 fn state(state: GroupState) -> &'static str {
     match state {
@@ -145,6 +138,15 @@ fn assignor(assignor: Assignor) -> &'static str {
         Assignor::Range => "range",
         Assignor::RoundRobin => "roundrobin",
         Assignor::Sticky => "sticky",
+    }
+}
+
+/// Empty for a group that only stores offsets, which Kafka's tools call a simple consumer group.
+fn protocol_type(group: &GroupSummary) -> &str {
+    match &group.agreed {
+        Some(agreed) => &agreed.protocol_type,
+        None if group.kind == GroupKind::Consumer && group.members == 0 => "",
+        None => CONSUMER,
     }
 }
 
@@ -168,15 +170,11 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
         filter.is_empty()
             || filter
                 .iter()
-                .any(|wanted| wanted.eq_ignore_ascii_case(value))
-    };
-    let protocol_type = |group: &GroupDescription| match &group.summary.agreed {
-        Some(agreed) => agreed.protocol_type.as_str().into(),
-        None => CONSUMER.into(),
+                .any(|wanted| wanted.trim().eq_ignore_ascii_case(value))
     };
     let listed = groups.iter().map(|group| ListedGroup {
         group_id: group.summary.key.name().into(),
-        protocol_type: protocol_type(group),
+        protocol_type: protocol_type(&group.summary).into(),
         group_state: state(group.summary.state).into(),
         group_type: "classic".into(),
     });
@@ -226,33 +224,34 @@ pub(super) async fn describe(
 
 fn described_group(caller: &Caller, group_id: Str, group: GroupDescription) -> DescribedGroup {
     let image = caller.broker.image();
+    // Kafka names the protocol and its metadata only while the group is stable.
+    let is_stable = group.summary.state == GroupState::Stable;
     let members = group
         .members
         .into_iter()
         .map(|member| DescribedGroupMember {
             member_id: member.id.as_str().into(),
-            group_instance_id: member.instance.map(|instance| instance.as_str().into()),
+            group_instance_id: member.instance.map(instance_to_wire),
             client_id: member.client.id.into(),
-            client_host: member.client.address.into(),
+            client_host: format!("/{}", member.client.address).into(),
             member_assignment: match &member.classic {
                 Some(classic) => classic.assignment.clone(),
                 None => assignment(caller, &image, &member.assigned),
             },
             member_metadata: member
                 .classic
+                .filter(|_| is_stable)
                 .map_or_else(Bytes::new, |classic| classic.metadata),
         });
-    let (protocol_type, protocol_data) = match group.summary.agreed {
-        Some(agreed) => (agreed.protocol_type, agreed.protocol),
-        None => (
-            CONSUMER.to_owned(),
-            assignor(group.summary.assignor).to_owned(),
-        ),
+    let protocol_data = match &group.summary.agreed {
+        _ if !is_stable => "",
+        Some(agreed) => &agreed.protocol,
+        None => assignor(group.summary.assignor),
     };
     DescribedGroup {
         group_id,
         group_state: state(group.summary.state).into(),
-        protocol_type: protocol_type.into(),
+        protocol_type: protocol_type(&group.summary).into(),
         protocol_data: protocol_data.into(),
         members: members.collect(),
         ..Default::default()

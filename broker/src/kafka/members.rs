@@ -1,11 +1,9 @@
 //! Members of groups: `JoinGroup`, `SyncGroup`, `Heartbeat`, `LeaveGroup`.
 
 use headwater_core::group::classic::{
-    Assigned, Caller as Member, GenerationId, Join, Joined, Leaver, Protocol, Sync,
+    Assigned, Join, Joined, Leaver, Protocol, Sync, check_session_timeout,
 };
-use headwater_core::group::{
-    Client, InstanceId, KeyError, MemberId, Subscription, SubscriptionError,
-};
+use headwater_core::group::{Client, Refusal, Subscription, SubscriptionError};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::Image;
 use headwater_kafka::messages::consumer_protocol_assignment::ConsumerProtocolAssignment;
@@ -16,10 +14,11 @@ use headwater_kafka::messages::{
     HeartbeatRequest, HeartbeatResponse, JoinGroupRequest, JoinGroupResponse, LeaveGroupRequest,
     LeaveGroupResponse, SyncGroupRequest, SyncGroupResponse,
 };
-use headwater_kafka::{ErrorCode, RequestHeader};
+use headwater_kafka::{ErrorCode, RequestHeader, Str};
 use headwater_log::PartitionKey;
 
 use super::error::coordinator_code;
+use super::group_ids::{instance_id, instance_to_wire, member, member_id, new_instance_id};
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -33,6 +32,8 @@ pub(super) const CONSUMER: &str = "consumer";
 const ID_FIRST_SINCE: i16 = 4;
 const LEAVE_MANY_SINCE: i16 = 3;
 const SKIP_SINCE: i16 = 9;
+/// From this version on, a SyncGroup request must name the protocol.
+const SYNC_PROTOCOL_SINCE: i16 = 5;
 
 /// Lets a member join, once all others have.
 pub(super) async fn join(
@@ -42,7 +43,7 @@ pub(super) async fn join(
 ) -> JoinGroupResponse {
     let member_id = request.member_id.clone();
     let joined = async {
-        let group = caller.group(&request.group_id)?;
+        let group = caller.named_group(&request.group_id)?;
         let join = read_join(caller, header, request)?;
         caller
             .broker
@@ -57,12 +58,20 @@ pub(super) async fn join(
             member_id: id.as_str().into(),
             ..Default::default()
         },
-        Err(error) => JoinGroupResponse {
-            error_code: coordinator_code(caller, &error),
-            generation_id: -1,
-            member_id,
-            ..Default::default()
-        },
+        Err(error) => {
+            let error_code = coordinator_code(caller, &error);
+            let is_elsewhere = error_code == i16::from(ErrorCode::NotCoordinator);
+            JoinGroupResponse {
+                error_code,
+                generation_id: -1,
+                member_id: if is_elsewhere {
+                    Str::default()
+                } else {
+                    member_id
+                },
+                ..Default::default()
+            }
+        }
     }
 }
 
@@ -73,11 +82,11 @@ fn read_join(
 ) -> Result<Join, BrokerError> {
     let milliseconds = |ms: i32| u32::try_from(ms).unwrap_or_default();
     let session_timeout_ms = milliseconds(request.session_timeout_ms);
-    let instance = request
-        .group_instance_id
-        .as_deref()
-        .map(instance)
-        .transpose()?;
+    check_session_timeout(session_timeout_ms)?;
+    let instance = match request.group_instance_id.as_deref() {
+        Some(id) if request.member_id.is_empty() => Some(new_instance_id(id)?),
+        id => id.map(instance_id),
+    };
     let protocols = request.protocols.into_iter().map(|protocol| Protocol {
         name: protocol.name.to_string(),
         metadata: protocol.metadata,
@@ -87,7 +96,7 @@ fn read_join(
     Ok(Join {
         member: match &*request.member_id {
             "" => None,
-            id => Some(member(id)?),
+            id => Some(member_id(id)),
         },
         client: Client {
             id: header.client_id.as_deref().unwrap_or_default().to_owned(),
@@ -132,7 +141,7 @@ fn in_generation(joined: Joined) -> JoinGroupResponse {
         .into_iter()
         .map(|member| JoinGroupResponseMember {
             member_id: member.id.as_str().into(),
-            group_instance_id: member.instance.map(|instance| instance.as_str().into()),
+            group_instance_id: member.instance.map(instance_to_wire),
             metadata: member.metadata,
         });
     JoinGroupResponse {
@@ -148,14 +157,22 @@ fn in_generation(joined: Joined) -> JoinGroupResponse {
 }
 
 /// Gives a member its assignment, once the leader has brought those of all.
-pub(super) async fn sync(caller: &Caller, request: SyncGroupRequest) -> SyncGroupResponse {
+pub(super) async fn sync(
+    caller: &Caller,
+    version: i16,
+    request: SyncGroupRequest,
+) -> SyncGroupResponse {
     let synced = async {
-        let group = caller.group(&request.group_id)?;
-        let by = speaker(
+        let names_protocol = request.protocol_type.is_some() && request.protocol_name.is_some();
+        if version >= SYNC_PROTOCOL_SINCE && !names_protocol {
+            return Err(Refusal::NoProtocol.into());
+        }
+        let group = caller.named_group(&request.group_id)?;
+        let by = member(
             &request.member_id,
             request.group_instance_id.as_deref(),
             request.generation_id,
-        )?;
+        );
         let image = caller.broker.image();
         let mut assignments = Vec::with_capacity(request.assignments.len());
         for assignment in request.assignments {
@@ -163,7 +180,7 @@ pub(super) async fn sync(caller: &Caller, request: SyncGroupRequest) -> SyncGrou
                 partitions: partitions(caller, &image, &assignment.assignment),
                 bytes: assignment.assignment,
             };
-            assignments.push((member(&assignment.member_id)?, assigned));
+            assignments.push((member_id(&assignment.member_id), assigned));
         }
         let sync = Sync {
             by,
@@ -213,9 +230,9 @@ fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<
 /// Takes a sign of life.
 pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> HeartbeatResponse {
     let heard = async {
-        let group = caller.group(&request.group_id)?;
+        let group = caller.named_group(&request.group_id)?;
         let instance = request.group_instance_id.as_deref();
-        let by = speaker(&request.member_id, instance, request.generation_id)?;
+        let by = member(&request.member_id, instance, request.generation_id);
         caller
             .broker
             .heartbeat_classic(&caller.principal, &group, by)
@@ -244,11 +261,11 @@ pub(super) async fn leave(
         }],
     };
     let left = async {
-        let group = caller.group(&request.group_id)?;
-        let leavers: Result<Vec<Leaver>, BrokerError> = members.iter().map(leaver).collect();
+        let group = caller.named_group(&request.group_id)?;
+        let leavers = members.iter().map(leaver).collect();
         caller
             .broker
-            .leave_classic(&caller.principal, &group, leavers?)
+            .leave_classic(&caller.principal, &group, leavers)
             .await
     };
     let left = match left.await {
@@ -260,7 +277,7 @@ pub(super) async fn leave(
             };
         }
     };
-    let code = |result: Result<(), headwater_core::group::Refusal>| {
+    let code = |result: Result<(), Refusal>| {
         result
             .err()
             .map_or(0, |refusal| coordinator_code(caller, &refusal.into()))
@@ -283,46 +300,13 @@ pub(super) async fn leave(
     }
 }
 
-fn leaver(asked: &MemberIdentity) -> Result<Leaver, BrokerError> {
-    let instance = asked
-        .group_instance_id
-        .as_deref()
-        .map(instance)
-        .transpose()?;
-    match (&*asked.member_id, instance) {
-        ("", Some(instance)) => Ok(Leaver::Instance(instance)),
-        (id, instance) => Ok(Leaver::Member {
-            id: member(id)?,
+fn leaver(identity: &MemberIdentity) -> Leaver {
+    let instance = identity.group_instance_id.as_deref().map(instance_id);
+    match (&*identity.member_id, instance) {
+        ("", Some(instance)) => Leaver::Instance(instance),
+        (id, instance) => Leaver::Member {
+            id: member_id(id),
             instance,
-        }),
+        },
     }
-}
-
-/// A member that speaks.
-pub(super) fn speaker(
-    id: &str,
-    name: Option<&str>,
-    generation: i32,
-) -> Result<Member, BrokerError> {
-    // librdkafka forgets its id when its session expires, and still commits under its last generation.
-    if id.is_empty() {
-        return Err(BrokerError::NoMemberId);
-    }
-    Ok(Member {
-        member: member(id)?,
-        instance: name.map(instance).transpose()?,
-        generation: GenerationId(generation),
-    })
-}
-
-fn member(id: &str) -> Result<MemberId, BrokerError> {
-    MemberId::new(id).map_err(|error| wrong("member_id", &error))
-}
-
-fn instance(name: &str) -> Result<InstanceId, BrokerError> {
-    InstanceId::new(name).map_err(|error| wrong("group_instance_id", &error))
-}
-
-fn wrong(field: &str, error: &KeyError) -> BrokerError {
-    BrokerError::invalid(field, error.to_string())
 }

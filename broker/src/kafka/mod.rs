@@ -17,6 +17,7 @@ mod delete_topics;
 mod elections;
 mod error;
 mod fetch;
+mod group_ids;
 mod groups;
 mod log_dirs;
 mod members;

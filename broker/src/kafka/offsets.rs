@@ -2,6 +2,7 @@
 
 use futures::future::join_all;
 use headwater_core::metadata::Image;
+use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::list_offsets::{
     ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsTopicResponse,
 };
@@ -14,9 +15,9 @@ use headwater_kafka::messages::{
 };
 use headwater_record::Offset;
 
-use super::error::told;
+use super::error::told_or_unknown;
 use super::fetch::epoch;
-use super::{Caller, names};
+use super::{Caller, names, repeated};
 use crate::auth::Action;
 use crate::error::BrokerError;
 use crate::facade::Route;
@@ -31,15 +32,36 @@ const EARLIEST_LOCAL: i64 = -4;
 const LAST_TIERED: i64 = -5;
 
 /// Where times and the ends of the log are.
-pub(super) async fn list(caller: &Caller, request: ListOffsetsRequest) -> ListOffsetsResponse {
+pub(super) async fn list(
+    caller: &Caller,
+    version: i16,
+    request: ListOffsetsRequest,
+) -> ListOffsetsResponse {
     let image = caller.broker.image();
+    let repeated = repeated(request.topics.iter().flat_map(|topic| {
+        let partitions = topic.partitions.iter();
+        partitions.map(|partition| (topic.name.clone(), partition.partition_index))
+    }));
     let mut topics = Vec::new();
     for topic in request.topics {
+        if topic.partitions.is_empty() {
+            continue;
+        }
         let answer = async |asked: &ListOffsetsPartition| {
-            let found = find(caller, &image, &topic.name, asked).await;
-            found.unwrap_or_else(|error| ListOffsetsPartitionResponse {
+            let key = (topic.name.clone(), asked.partition_index);
+            let found = match asked.timestamp {
+                _ if repeated.contains(&key) => Err(ErrorCode::InvalidRequest.into()),
+                timestamp if !is_in_version(timestamp, version) => {
+                    Err(ErrorCode::UnsupportedVersion.into())
+                }
+                _ => {
+                    let found = find(caller, &image, &topic.name, asked).await;
+                    found.map_err(|error| told_or_unknown(caller, &error).0)
+                }
+            };
+            found.unwrap_or_else(|error_code| ListOffsetsPartitionResponse {
                 partition_index: asked.partition_index,
-                error_code: told(caller, &error).0,
+                error_code,
                 ..Default::default()
             })
         };
@@ -55,6 +77,17 @@ pub(super) async fn list(caller: &Caller, request: ListOffsetsRequest) -> ListOf
     ListOffsetsResponse {
         topics,
         ..Default::default()
+    }
+}
+
+/// Whether this version of ListOffsets defines a timestamp.
+fn is_in_version(timestamp: i64, version: i16) -> bool {
+    match timestamp {
+        EARLIEST.. => true,
+        LARGEST_TIME => version >= 7,
+        EARLIEST_LOCAL => version >= 8,
+        LAST_TIERED => version >= 9,
+        _ => false,
     }
 }
 
@@ -167,7 +200,7 @@ pub(super) fn epoch_ends(
                 },
                 Ok(None) => unknown,
                 Err(error) => EpochEndOffset {
-                    error_code: told(caller, &error).0,
+                    error_code: told_or_unknown(caller, &error).0,
                     ..unknown
                 },
             }

@@ -22,7 +22,7 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
             Response::Metadata(metadata::metadata(caller, header.version, request).await)
         }
         Request::ListOffsets(request) => {
-            Response::ListOffsets(offsets::list(caller, request).await)
+            Response::ListOffsets(offsets::list(caller, header.version, request).await)
         }
         Request::OffsetForLeaderEpoch(request) => {
             Response::OffsetForLeaderEpoch(offsets::epoch_ends(caller, request))
@@ -68,7 +68,7 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
             Response::DeleteGroups(groups::delete(caller, request).await)
         }
         Request::OffsetCommit(request) => {
-            Response::OffsetCommit(commits::commit(caller, request).await)
+            Response::OffsetCommit(commits::commit(caller, header.version, request).await)
         }
         Request::OffsetFetch(request) => {
             Response::OffsetFetch(commits::fetch(caller, header.version, request).await)
@@ -79,7 +79,9 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
         Request::JoinGroup(request) => {
             Response::JoinGroup(members::join(caller, header, request).await)
         }
-        Request::SyncGroup(request) => Response::SyncGroup(members::sync(caller, request).await),
+        Request::SyncGroup(request) => {
+            Response::SyncGroup(members::sync(caller, header.version, request).await)
+        }
         Request::Heartbeat(request) => {
             Response::Heartbeat(members::heartbeat(caller, request).await)
         }

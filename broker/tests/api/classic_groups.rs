@@ -153,6 +153,7 @@ async fn kafkas_clients_share_partitions_and_go_on_after_a_restart() {
         offset: Offset::new(2),
         leader_epoch: None,
         metadata: "of mine".into(),
+        sentinel: None,
     };
     let (broker, principal, group) = (&listener.broker, &listener.principal, &listener.group);
     let offsets = vec![(two, committed.clone())];

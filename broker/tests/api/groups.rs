@@ -22,7 +22,7 @@ pub(super) struct Member {
     opened: v1::ConsumeOpened,
     epoch: i64,
     /// What it reads, and where it goes on.
-    reads: BTreeMap<(String, i32), i64>,
+    pub(super) reads: BTreeMap<(String, i32), i64>,
     values: Vec<String>,
 }
 
@@ -94,7 +94,7 @@ impl Member {
         Some(Ok(message))
     }
 
-    async fn hear_until(&mut self, is_there: impl Fn(&Member) -> bool) {
+    pub(super) async fn hear_until(&mut self, is_there: impl Fn(&Member) -> bool) {
         while !is_there(self) {
             self.hear().await.expect("the stream goes on").unwrap();
         }

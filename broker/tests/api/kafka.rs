@@ -6,6 +6,7 @@ mod client;
 mod codes;
 mod concurrent_admin;
 mod configs;
+mod commits;
 mod epochs;
 mod frames;
 mod full_fetch;

@@ -98,6 +98,7 @@ impl GroupOffsets {
                 offset: offset.ok_or_else(|| malformed("offset", &message.offset))?,
                 leader_epoch: message.leader_epoch.map(LeaderEpoch),
                 metadata: message.metadata.into(),
+                sentinel: None,
             };
             Ok((partition, committed))
         };
@@ -126,6 +127,7 @@ mod tests {
             offset: Offset::new(40),
             leader_epoch: Some(LeaderEpoch(2)),
             metadata: "as far as Tuesday".into(),
+            sentinel: None,
         };
         let groups = [GroupOffsets {
             key: GroupKey::new("shop", "billing/eu").unwrap(),

@@ -49,6 +49,7 @@ impl Group {
             members,
             offsets: self
                 .offsets()
+                .filter(|(_, offset)| offset.sentinel.is_none())
                 .map(|(at, offset)| (at, offset.clone()))
                 .collect(),
         }

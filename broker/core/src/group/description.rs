@@ -61,7 +61,7 @@ pub struct GroupDescription {
     pub summary: GroupSummary,
     /// By id.
     pub members: Vec<MemberDescription>,
-    /// By topic id and partition.
+    /// By topic id and partition, without sentinels.
     pub offsets: Vec<(PartitionKey, CommittedOffset)>,
 }
 

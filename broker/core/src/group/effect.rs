@@ -172,8 +172,21 @@ impl Progress {
     /// Where it goes on, if it has begun.
     pub fn committed(self) -> Option<CommittedOffset> {
         match self {
-            Progress::Committed(committed) => Some(committed),
-            Progress::Nowhere | Progress::Added => None,
+            Progress::Committed(committed) if committed.sentinel.is_none() => Some(committed),
+            Progress::Committed(_) | Progress::Nowhere | Progress::Added => None,
+        }
+    }
+
+    /// The progress for a gRPC member. Kafka's sentinel for the log start keeps its meaning, and any other means no offset.
+    pub fn without_sentinel(self) -> Progress {
+        const EARLIEST: i64 = -2;
+        match &self {
+            Progress::Committed(committed) => match committed.sentinel {
+                None => self,
+                Some(EARLIEST) => Progress::Added,
+                Some(_) => Progress::Nowhere,
+            },
+            Progress::Nowhere | Progress::Added => self,
         }
     }
 }

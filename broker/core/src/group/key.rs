@@ -57,13 +57,15 @@ fn check(what: &'static str, text: &str, max: usize) -> Result<(), KeyError> {
 pub struct GroupKey(Arc<str>);
 
 impl GroupKey {
-    /// The group `name` of a namespace. The name may hold anything, slashes included.
+    /// The group `name` of a namespace. The name may hold anything, slashes included, and may be empty as in Kafka.
     pub fn new(namespace: &str, name: &str) -> Result<GroupKey, KeyError> {
         if !is_namespace(namespace) {
             let namespace = namespace.chars().take(NAMESPACE_BYTES_MAX + 1).collect();
             return Err(KeyError::Namespace { namespace });
         }
-        check("group's name", name, GROUP_NAME_BYTES_MAX)?;
+        if !name.is_empty() {
+            check("group's name", name, GROUP_NAME_BYTES_MAX)?;
+        }
         Ok(GroupKey(format!("{namespace}/{name}").into()))
     }
 
@@ -185,14 +187,13 @@ mod tests {
 
     #[test]
     fn a_group_may_have_any_name_of_a_kibibyte() {
-        for name in ["billing", "a b/c//d", "ключ", "\n", &"x".repeat(1_024)] {
+        for name in ["", "billing", "a b/c//d", "ключ", "\n", &"x".repeat(1_024)] {
             let key = GroupKey::new("shop", name).unwrap();
             assert_eq!((key.namespace(), key.name()), ("shop", name));
             assert_eq!(GroupKey::parse(key.as_str()).unwrap(), key);
         }
         let long = GroupKey::new("shop", &"x".repeat(1_025)).unwrap_err();
         assert!(long.to_string().contains("1025 bytes"), "{long}");
-        assert!(GroupKey::new("shop", "").is_err());
         assert!(GroupKey::new("Shop", "billing").is_err());
         assert!(GroupKey::parse("billing").is_err());
     }

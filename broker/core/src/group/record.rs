@@ -126,6 +126,8 @@ struct OffsetMessage {
     leader_epoch: Option<u32>,
     #[prost(string, tag = "4")]
     metadata: String,
+    #[prost(sint64, optional, tag = "5")]
+    sentinel: Option<i64>,
 }
 
 /// The value of the record that says so.
@@ -222,6 +224,7 @@ fn offset_message((partition, offset): &(PartitionIdx, Option<CommittedOffset>))
         metadata: offset
             .as_ref()
             .map_or(String::new(), |committed| committed.metadata.to_string()),
+        sentinel: offset.as_ref().and_then(|committed| committed.sentinel),
     }
 }
 
@@ -318,6 +321,7 @@ fn read_offset(message: OffsetMessage) -> (PartitionIdx, Option<CommittedOffset>
         offset: Offset::new(offset),
         leader_epoch: message.leader_epoch.map(LeaderEpoch),
         metadata: message.metadata.into(),
+        sentinel: message.sentinel,
     });
     (PartitionIdx(message.partition), committed)
 }

@@ -32,6 +32,21 @@ pub struct CommittedOffset {
     pub leader_epoch: Option<LeaderEpoch>,
     /// The reader's own text.
     pub metadata: Box<str>,
+    /// A negative number that a Kafka client committed, such as -2 for the log start. `offset` is then 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sentinel: Option<i64>,
+}
+
+impl CommittedOffset {
+    /// An offset without a leader epoch or metadata.
+    pub fn at(offset: Offset) -> CommittedOffset {
+        CommittedOffset {
+            offset,
+            leader_epoch: None,
+            metadata: Box::default(),
+            sentinel: None,
+        }
+    }
 }
 
 /// Who a member is, for those who look at the group.

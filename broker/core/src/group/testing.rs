@@ -41,6 +41,7 @@ pub(super) fn offset(offset: u64) -> CommittedOffset {
         offset: Offset::new(offset),
         leader_epoch: Some(LeaderEpoch(3)),
         metadata: "a note".into(),
+        sentinel: None,
     }
 }
 

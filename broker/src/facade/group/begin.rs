@@ -53,6 +53,7 @@ impl Broker {
         };
         let mut chosen = Vec::new();
         for (key, progress) in progress {
+            let progress = progress.without_sentinel();
             let resume_at = match &progress {
                 Progress::Committed(committed) => Position::Offset(committed.offset.to_i64()),
                 Progress::Added => Position::Earliest,
@@ -90,14 +91,7 @@ impl Broker {
             beginning.read.push((partition, offset));
         }
         if !chosen.is_empty() {
-            let commit = |(key, offset)| {
-                let committed = CommittedOffset {
-                    offset,
-                    leader_epoch: None,
-                    metadata: Box::default(),
-                };
-                (key, committed)
-            };
+            let commit = |(key, offset)| (key, CommittedOffset::at(offset));
             let commit = Request::Commit {
                 by: Some(member.clone()),
                 offsets: chosen.into_iter().map(commit).collect(),

@@ -6,9 +6,8 @@
 use headwater_core::group::classic::{
     Answer as ClassicAnswer, Caller, Join, Joined, Leaver, Request as ClassicRequest, Sync, Synced,
 };
-use headwater_core::group::{
-    Answer, CommittedOffset, GroupKey, KeyError, MemberId, Refusal, Request,
-};
+use headwater_core::group::limits::MEMBER_ID_BYTES_MAX;
+use headwater_core::group::{Answer, CommittedOffset, GroupKey, MemberId, Refusal, Request};
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
@@ -34,10 +33,7 @@ impl Broker {
         group: &GroupKey,
         join: Join,
     ) -> Result<ClassicJoin, BrokerError> {
-        let new_id = new_member_id(&join).map_err(|error| {
-            let message = error.to_string();
-            BrokerError::invalid("client_id", message)
-        })?;
+        let new_id = new_member_id(&join);
         let join = Box::new(join);
         let request = ClassicRequest::Join { join, new_id };
         match self.wait_for_classic(principal, group, request).await? {
@@ -132,10 +128,12 @@ impl Broker {
 }
 
 /// An id that nobody has had. Some clients recognise the leader by what it begins with.
-fn new_member_id(join: &Join) -> Result<MemberId, KeyError> {
+fn new_member_id(join: &Join) -> MemberId {
     let name = match &join.instance {
         Some(instance) => instance.as_str(),
         None => &join.client.id,
     };
-    MemberId::new(&format!("{name}-{}", Uuid::new_v4()))
+    let suffix = format!("-{}", Uuid::new_v4());
+    let name = &name[..name.floor_char_boundary(MEMBER_ID_BYTES_MAX - suffix.len())];
+    MemberId::new(&format!("{name}{suffix}")).expect("it is neither empty nor too long")
 }

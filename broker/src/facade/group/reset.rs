@@ -109,11 +109,7 @@ impl Broker {
         let mut moved: Vec<&mut Reset> =
             resets.iter_mut().filter(|reset| reset.to.is_ok()).collect();
         let offsets = moved.iter().filter_map(|reset| {
-            let committed = CommittedOffset {
-                offset: *reset.to.as_ref().ok()?,
-                leader_epoch: None,
-                metadata: Box::default(),
-            };
+            let committed = CommittedOffset::at(*reset.to.as_ref().ok()?);
             Some((reset.partition.key(), committed))
         });
         let offsets: Vec<_> = offsets.collect();

@@ -11,6 +11,7 @@ use crate::Harness;
 
 pub(in super::super) struct Client {
     pub(super) stream: TcpStream,
+    pub(super) client_id: Option<StrBytes>,
     next_id: i32,
 }
 
@@ -23,6 +24,7 @@ impl Client {
         let address = harness.broker.kafka_address().unwrap();
         Client {
             stream: TcpStream::connect(address).await.unwrap(),
+            client_id: None,
             next_id: 1,
         }
     }
@@ -35,6 +37,7 @@ impl Client {
         let header = RequestHeader::default()
             .with_request_api_key(R::KEY)
             .with_request_api_version(version)
+            .with_client_id(self.client_id.clone())
             .with_correlation_id(id);
         let mut bytes = BytesMut::new();
         header

@@ -96,13 +96,17 @@ async fn a_commit_after_the_session_has_expired_is_unknown_member() {
         .with_partitions(vec![OffsetCommitRequestPartition::default()]);
     let commit = OffsetCommitRequest::default()
         .with_group_id(GroupId("workers".into()))
-        .with_generation_id_or_member_epoch(3)
         .with_topics(vec![topic]);
+    assert_eq!(
+        kafka.ask(8, &commit).await.topics[0].partitions[0].error_code,
+        0
+    );
+    let commit = commit.with_generation_id_or_member_epoch(3);
     let code = kafka.ask(8, &commit).await.topics[0].partitions[0].error_code;
     assert_eq!(code, UNKNOWN_MEMBER_ID);
 }
 
-fn join(group: &GroupId) -> JoinGroupRequest {
+pub(super) fn join(group: &GroupId) -> JoinGroupRequest {
     let protocol = JoinGroupRequestProtocol::default().with_name("default".into());
     JoinGroupRequest::default()
         .with_group_id(group.clone())

@@ -191,6 +191,8 @@ impl Simulation {
                 for (partition, progress) in offsets {
                     let number = match progress {
                         Progress::Committed(committed) => {
+                            let is_start = committed.offset.get() == 0;
+                            assert_eq!(committed.sentinel, is_start.then_some(-2));
                             committed.metadata.parse().expect("it was a number")
                         }
                         _ if !self.topics.has(*partition) => continue,

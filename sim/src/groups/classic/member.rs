@@ -266,6 +266,8 @@ impl Simulation {
                 offset: Offset::new(*next),
                 leader_epoch: None,
                 metadata: number.to_string().into(),
+                // The log start, as KafkaJS commits it.
+                sentinel: (*next == 0).then_some(-2),
             };
             (*partition, committed)
         });

@@ -55,6 +55,7 @@ impl Simulation {
             offset: Offset::new(at),
             leader_epoch: None,
             metadata: number.to_string().into(),
+            sentinel: None,
         };
         let offsets = places
             .iter()

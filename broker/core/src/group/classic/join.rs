@@ -32,7 +32,13 @@ impl Coordinator {
         new_id: MemberId,
         ticket: Ticket,
     ) -> Result<Option<Answer>, Refusal> {
-        check_join(&join)?;
+        check_session_timeout(join.session_timeout_ms)?;
+        if let Some(member) = &join.member
+            && self.groups.get(key).is_none()
+        {
+            return Err(unknown(key, member));
+        }
+        check_protocol_list(&join)?;
         self.check_storage()?;
         self.make_classic(key, &join)?;
         let mut group = self.classic.take(key);
@@ -293,13 +299,12 @@ impl ClassicGroup {
     }
 }
 
-fn check_join(join: &Join) -> Result<(), Refusal> {
-    let session_timeout_ms = join.session_timeout_ms;
-    check_timeout(
-        "session_timeout_ms",
-        session_timeout_ms,
-        &SESSION_TIMEOUT_MS,
-    )?;
+/// Kafka checks this on any broker, before it looks for the coordinator.
+pub fn check_session_timeout(timeout_ms: u32) -> Result<(), Refusal> {
+    check_timeout("session_timeout_ms", timeout_ms, &SESSION_TIMEOUT_MS)
+}
+
+fn check_protocol_list(join: &Join) -> Result<(), Refusal> {
     let count = join.protocols.len();
     if join.protocol_type.is_empty() || count == 0 {
         return Err(Refusal::NoProtocol);

@@ -37,4 +37,5 @@ pub(super) use generation::Generation;
 pub(super) use generation::{Profile, Share};
 pub(super) use group::ClassicGroup;
 pub(super) use groups::ClassicGroups;
+pub use join::check_session_timeout;
 pub(super) use record::{GenerationMessage, generation_message, read_generation};

@@ -1,0 +1,61 @@
+//! Group, member and instance ids from requests.
+//!
+//! Kafka has no limits for them. An id that no member can have here is replaced with one that no member has, so that the
+//! coordinator chooses the error as Kafka does.
+
+use headwater_core::group::classic::{Caller as Member, GenerationId};
+use headwater_core::group::{GroupKey, InstanceId, MemberId};
+use headwater_kafka::Str;
+
+use super::Caller;
+use crate::error::BrokerError;
+
+/// Real member ids end in a UUID, and clients allow no parentheses in instance ids.
+const UNKNOWN: &str = "(unknown)";
+const EMPTY: &str = "(empty)";
+
+impl Caller {
+    /// Kafka has no namespaces, so a group is in the default one.
+    pub(super) fn group(&self, name: &str) -> Result<GroupKey, BrokerError> {
+        self.broker.kafka_group_key("", name)
+    }
+
+    /// For the APIs in which Kafka rejects an empty group id.
+    pub(super) fn named_group(&self, name: &str) -> Result<GroupKey, BrokerError> {
+        self.broker.group_key("", name)
+    }
+}
+
+/// The id may be empty: librdkafka forgets it when its session expires, and still commits under its last generation.
+pub(super) fn member_id(id: &str) -> MemberId {
+    let id = MemberId::new(id).or_else(|_| MemberId::new(UNKNOWN));
+    id.expect("the replacement is valid")
+}
+
+/// The instance id with which a member joins.
+pub(super) fn new_instance_id(id: &str) -> Result<InstanceId, BrokerError> {
+    let id = InstanceId::new(if id.is_empty() { EMPTY } else { id });
+    id.map_err(|error| BrokerError::invalid("group_instance_id", error.to_string()))
+}
+
+/// The instance id in any other request.
+pub(super) fn instance_id(id: &str) -> InstanceId {
+    let id = new_instance_id(id).or_else(|_| new_instance_id(UNKNOWN));
+    id.expect("the replacement is valid")
+}
+
+/// The instance id as the member sent it.
+pub(super) fn instance_to_wire(id: InstanceId) -> Str {
+    match id.as_str() {
+        EMPTY => Str::default(),
+        id => id.into(),
+    }
+}
+
+pub(super) fn member(id: &str, instance: Option<&str>, generation: i32) -> Member {
+    Member {
+        member: member_id(id),
+        instance: instance.map(instance_id),
+        generation: GenerationId(generation),
+    }
+}

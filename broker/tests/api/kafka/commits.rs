@@ -1,0 +1,66 @@
+//! Unusual offsets and ids that real clients send.
+
+use headwater_proto::v1;
+use kafka_protocol::messages::offset_commit_request::{
+    OffsetCommitRequestPartition, OffsetCommitRequestTopic,
+};
+use kafka_protocol::messages::{GroupId, OffsetCommitRequest, OffsetFetchRequest};
+
+use super::*;
+use crate::groups::{Member, open};
+
+async fn commit(kafka: &mut Client, group: &'static str, offset: i64) -> i16 {
+    let partition = OffsetCommitRequestPartition::default().with_committed_offset(offset);
+    let topic = OffsetCommitRequestTopic::default()
+        .with_name(topic_name("t"))
+        .with_partitions(vec![partition]);
+    let request = OffsetCommitRequest::default()
+        .with_group_id(GroupId(group.into()))
+        .with_topics(vec![topic]);
+    kafka.ask(8, &request).await.topics[0].partitions[0].error_code
+}
+
+#[tokio::test]
+async fn sentinels_and_the_empty_group_id_survive_a_restart() {
+    let commits = [("earliest", -2), ("latest", -1), ("", 1)];
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create("t", 1).await;
+    for (group, offset) in commits {
+        assert_eq!(commit(&mut kafka, group, 3).await, 0);
+        assert_eq!(commit(&mut kafka, group, offset).await, 0);
+    }
+    let harness = harness.restart(&[LISTEN]).await;
+    let mut kafka = Client::connect(&harness).await;
+    for (group, offset) in commits {
+        let request = OffsetFetchRequest::default()
+            .with_group_id(GroupId(group.into()))
+            .with_topics(None);
+        let response = kafka.ask(7, &request).await;
+        assert_eq!(response.topics[0].partitions[0].committed_offset, offset);
+    }
+}
+
+#[tokio::test]
+async fn a_grpc_member_starts_where_a_sentinel_points() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create("t", 1).await;
+    produce(&mut kafka, "t", &[batch(&["a", "b"]).bytes().clone()]).await;
+    for (group, sentinel, start) in [("earliest", -2, 0), ("latest", -1, 2)] {
+        assert_eq!(commit(&mut kafka, group, sentinel).await, 0);
+        let from_the_end = v1::ConsumeOpen {
+            start: None,
+            ..open(group, &["t"])
+        };
+        let mut member = Member::join(&harness, from_the_end).await.unwrap();
+        member.hear_until(|it| !it.reads.is_empty()).await;
+        assert_eq!(member.reads[&("t".to_owned(), 0)], start, "{group}");
+    }
+}
+
+#[tokio::test]
+async fn a_client_with_the_longest_id_can_join() {
+    let (_harness, mut kafka) = start(&[("groups.first_rebalance_delay", "0s")]).await;
+    kafka.client_id = Some(StrBytes::from_string("é".repeat(16_383)));
+    let join = super::codes::join(&GroupId("workers".into()));
+    assert_eq!(kafka.ask(3, &join).await.error_code, 0);
+}
