@@ -1,15 +1,16 @@
 //! `Fetch`. Sessions are never begun: each answer says all that was asked for.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use headwater_kafka::messages::fetch::{FetchPartition, FetchableTopicResponse, PartitionData};
+use headwater_kafka::messages::fetch::{FetchPartition, FetchTopic, FetchableTopicResponse, PartitionData};
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use headwater_kafka::{ErrorCode, Response};
 use headwater_record::LeaderEpoch;
 
 use super::answer::Answer;
-use super::error::told;
+use super::error::told_or_unknown;
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -17,21 +18,23 @@ use crate::facade::{self, FetchEntry, FetchedPartition, Payload, Route};
 use crate::limits::REQUEST_PARTITIONS_MAX;
 use crate::partition::read::Position;
 
+/// The session epochs of a full request: it asks for a new session, or for none.
+const FULL_REQUEST_EPOCHS: [i32; 2] = [0, -1];
+const READ_COMMITTED: i8 = 1;
+
 /// Reads batches, and waits for some if there are too few.
-pub(super) async fn fetch(caller: &Caller, request: FetchRequest) -> Answer {
-    let refused = |code: ErrorCode| {
-        Response::Fetch(FetchResponse {
-            error_code: code.into(),
+pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> Answer {
+    if !FULL_REQUEST_EPOCHS.contains(&request.session_epoch) {
+        let response = FetchResponse {
+            error_code: ErrorCode::FetchSessionIdNotFound.into(),
             ..Default::default()
-        })
-        .into()
-    };
-    if request.session_id != 0 {
-        return refused(ErrorCode::FetchSessionIdNotFound);
+        };
+        return Response::Fetch(response).into();
     }
+    keep_last_of_each_partition(&mut request.topics);
     let partitions = request.topics.iter().map(|topic| topic.partitions.len());
     if partitions.sum::<usize>() > REQUEST_PARTITIONS_MAX {
-        return refused(ErrorCode::InvalidRequest);
+        return Response::Fetch(rejected(request, ErrorCode::InvalidRequest)).into();
     }
     let image = caller.broker.image();
     let mut entries = Vec::new();
@@ -58,7 +61,7 @@ pub(super) async fn fetch(caller: &Caller, request: FetchRequest) -> Answer {
     let mut fetched = fetched.into_iter();
     let mut answer = |partition: FetchPartition| {
         let fetched = fetched.next().expect("each partition has an answer");
-        data(caller, partition.partition, fetched)
+        data(caller, partition.partition, request.isolation_level, fetched)
     };
     let topics = request
         .topics
@@ -72,6 +75,38 @@ pub(super) async fn fetch(caller: &Caller, request: FetchRequest) -> Answer {
         ..Default::default()
     });
     Answer { response, memory }
+}
+
+fn keep_last_of_each_partition(topics: &mut Vec<FetchTopic>) {
+    let mut seen = BTreeSet::new();
+    for topic in topics.iter_mut().rev() {
+        let partitions = &mut topic.partitions;
+        partitions.reverse();
+        partitions.retain(|it| seen.insert((topic.topic.clone(), it.partition)));
+        partitions.reverse();
+    }
+    topics.retain(|topic| !topic.partitions.is_empty());
+}
+
+/// Each partition repeats the error, because responses before version 7 have no other place for it.
+fn rejected(request: FetchRequest, code: ErrorCode) -> FetchResponse {
+    let partition = |partition: FetchPartition| PartitionData {
+        partition_index: partition.partition,
+        error_code: code.into(),
+        high_watermark: -1,
+        records: Some(Bytes::new()),
+        ..Default::default()
+    };
+    let topics = request.topics.into_iter();
+    let topics = topics.map(|topic| FetchableTopicResponse {
+        topic: topic.topic,
+        partitions: topic.partitions.into_iter().map(partition).collect(),
+    });
+    FetchResponse {
+        error_code: code.into(),
+        responses: topics.collect(),
+        ..Default::default()
+    }
 }
 
 fn entry(caller: &Caller, partition: Route, asked: &FetchPartition) -> FetchEntry {
@@ -88,7 +123,7 @@ pub(super) fn epoch(asked: i32) -> Option<LeaderEpoch> {
     u32::try_from(asked).ok().map(LeaderEpoch)
 }
 
-fn data(caller: &Caller, partition_index: i32, fetched: FetchedPartition) -> PartitionData {
+fn data(caller: &Caller, partition_index: i32, isolation_level: i8, fetched: FetchedPartition) -> PartitionData {
     let (error_code, records) = match fetched.result {
         Ok(Payload::Batches(batches)) => (0, batches),
         Ok(Payload::Records(_)) => unreachable!("batches were asked for"),
@@ -98,6 +133,8 @@ fn data(caller: &Caller, partition_index: i32, fetched: FetchedPartition) -> Par
         caller.fetched.notify_one();
     }
     let bounds = fetched.bounds;
+    let lists_aborted = error_code == i16::from(ErrorCode::UnknownTopicOrPartition)
+        || (error_code == 0 && isolation_level == READ_COMMITTED);
     let high_watermark = bounds.map_or(-1, |bounds| bounds.high_watermark.to_i64());
     PartitionData {
         partition_index,
@@ -106,7 +143,7 @@ fn data(caller: &Caller, partition_index: i32, fetched: FetchedPartition) -> Par
         // There are no transactions.
         last_stable_offset: high_watermark,
         log_start_offset: bounds.map_or(-1, |bounds| bounds.log_start.to_i64()),
-        aborted_transactions: None,
+        aborted_transactions: lists_aborted.then(Vec::new),
         preferred_read_replica: -1,
         records: Some(records),
         ..Default::default()
@@ -127,7 +164,7 @@ fn for_reader(caller: &Caller, error: &BrokerError) -> i16 {
         Code::UnknownLeaderEpoch,
         Code::OffsetNotAvailable,
     ];
-    let (code, _) = told(caller, error);
+    let (code, _) = told_or_unknown(caller, error);
     match known.into_iter().any(|known| i16::from(known) == code) {
         true => code,
         false => Code::UnknownServerError.into(),

@@ -3,6 +3,7 @@
 
 - api: ApiVersions
   versions: 0-4
+  varies: [FinalizedFeaturesEpoch]
   requests:
     - states: [shared-topic]
       body: {ClientSoftwareName: differential, ClientSoftwareVersion: "1.0"}
