@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use headwater_kafka::messages::fetch::{FetchPartition, FetchTopic, FetchableTopicResponse, PartitionData};
+use headwater_kafka::messages::fetch::{
+    FetchPartition, FetchTopic, FetchableTopicResponse, PartitionData,
+};
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use headwater_kafka::{ErrorCode, Response};
 use headwater_record::LeaderEpoch;
@@ -61,7 +63,12 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> Answer 
     let mut fetched = fetched.into_iter();
     let mut answer = |partition: FetchPartition| {
         let fetched = fetched.next().expect("each partition has an answer");
-        data(caller, partition.partition, request.isolation_level, fetched)
+        data(
+            caller,
+            partition.partition,
+            request.isolation_level,
+            fetched,
+        )
     };
     let topics = request
         .topics
@@ -123,7 +130,12 @@ pub(super) fn epoch(asked: i32) -> Option<LeaderEpoch> {
     u32::try_from(asked).ok().map(LeaderEpoch)
 }
 
-fn data(caller: &Caller, partition_index: i32, isolation_level: i8, fetched: FetchedPartition) -> PartitionData {
+fn data(
+    caller: &Caller,
+    partition_index: i32,
+    isolation_level: i8,
+    fetched: FetchedPartition,
+) -> PartitionData {
     let (error_code, records) = match fetched.result {
         Ok(Payload::Batches(batches)) => (0, batches),
         Ok(Payload::Records(_)) => unreachable!("batches were asked for"),

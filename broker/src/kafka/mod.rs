@@ -19,6 +19,7 @@ mod error;
 mod fetch;
 mod group_ids;
 mod groups;
+mod leader_hints;
 mod log_dirs;
 mod members;
 mod metadata;

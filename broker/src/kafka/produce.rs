@@ -6,15 +6,14 @@ use headwater_core::replica::{Acks, DuplicateIf, Outcome, PipelinePosition, Refu
 use headwater_kafka::messages::produce::{
     PartitionProduceData, PartitionProduceResponse, TopicProduceResponse,
 };
-use headwater_kafka::messages::{
-    InitProducerIdRequest, InitProducerIdResponse, ProduceRequest, ProduceResponse,
-};
+use headwater_kafka::messages::{InitProducerIdRequest, InitProducerIdResponse, ProduceRequest};
 use headwater_kafka::{ErrorCode, Response, Str};
 use headwater_record::{BatchHeader, Compression, Offset};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::answer::Reply;
-use super::error::{coordinator_code, told};
+use super::error::{coordinator_code, told, told_or_unknown};
+use super::leader_hints::LeaderHints;
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -45,13 +44,13 @@ pub(super) async fn append(
         -1 => Ok(Acks::All),
         _ => Err(ErrorCode::InvalidRequiredAcks),
     };
-    let acks = match request.transactional_id {
-        Some(_) => Err(ErrorCode::TransactionalIdAuthorizationFailed),
-        None => acks,
-    };
     let image = caller.broker.image();
     let mut topics = Vec::with_capacity(request.topic_data.len());
+    let mut leaders = LeaderHints::default();
     for data in request.topic_data {
+        if data.partition_data.is_empty() {
+            continue;
+        }
         let topic = names::topic(caller, &image, Action::Produce, &data.name);
         // Also of batches that are refused before they are verified.
         let header = |part: &PartitionProduceData| BatchHeader::decode(part.records.as_ref()?).ok();
@@ -64,8 +63,8 @@ pub(super) async fn append(
             });
             let header_error = header.and_then(|header| check_header(&header, version).err());
             let begun = match (&acks, &topic, header_error) {
+                (_, Err(error), _) => Err(told_or_unknown(caller, error)),
                 (Err(code), ..) => Err((i16::from(*code), None)),
-                (_, Err(error), _) => Err(told(caller, error)),
                 (.., Some((code, message))) => Err((code.into(), Some(message.into()))),
                 (Ok(acks), Ok(topic), None) => {
                     let begun = match caller.broker.way_of(&caller.principal, topic, part.index) {
@@ -77,6 +76,11 @@ pub(super) async fn append(
                     begun.map_err(|error| told(caller, &error))
                 }
             };
+            if let (Err((code, _)), Ok(topic)) = (&begun, &topic)
+                && *code == i16::from(ErrorCode::NotLeaderOrFollower)
+            {
+                leaders.add(caller, &image, (&data.name, topic), part.index);
+            }
             parts.push((part.index, begun));
         }
         topics.push((data.name, parts, headers));
@@ -111,10 +115,7 @@ pub(super) async fn append(
             Ok(Acks::None) if parts.any(|part| part.error_code != 0) => Reply::Close,
             Ok(Acks::None) => Reply::Nothing,
             _ => {
-                let response = Response::Produce(ProduceResponse {
-                    responses,
-                    ..Default::default()
-                });
+                let response = Response::Produce(leaders.into_response(responses));
                 Reply::Answer(Box::new(response.into()))
             }
         }
@@ -222,13 +223,18 @@ pub(super) async fn identify(
     caller: &Caller,
     request: InitProducerIdRequest,
 ) -> InitProducerIdResponse {
+    let rejected = |error_code| InitProducerIdResponse {
+        error_code,
+        producer_id: -1,
+        producer_epoch: -1,
+        ..Default::default()
+    };
+    let is_half_identity = (request.producer_id == -1) != (request.producer_epoch == -1);
+    if is_half_identity || request.transactional_id.as_deref() == Some("") {
+        return rejected(ErrorCode::InvalidRequest.into());
+    }
     if request.transactional_id.is_some() {
-        return InitProducerIdResponse {
-            error_code: ErrorCode::TransactionalIdAuthorizationFailed.into(),
-            producer_id: -1,
-            producer_epoch: -1,
-            ..Default::default()
-        };
+        return rejected(ErrorCode::TransactionalIdAuthorizationFailed.into());
     }
     match caller.broker.init_producer(&caller.principal, "").await {
         Ok((id, epoch)) => InitProducerIdResponse {
@@ -236,11 +242,6 @@ pub(super) async fn identify(
             producer_epoch: epoch,
             ..Default::default()
         },
-        Err(error) => InitProducerIdResponse {
-            error_code: coordinator_code(caller, &error),
-            producer_id: -1,
-            producer_epoch: -1,
-            ..Default::default()
-        },
+        Err(error) => rejected(coordinator_code(caller, &error)),
     }
 }
