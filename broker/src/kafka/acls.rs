@@ -1,5 +1,6 @@
 //! The ACL APIs and authorized operations. There are no ACLs, so the APIs respond as Kafka does without an authorizer.
 
+use headwater_core::group::GroupKey;
 use headwater_kafka::messages::create_acls::AclCreationResult;
 use headwater_kafka::messages::delete_acls::DeleteAclsFilterResult;
 use headwater_kafka::messages::{
@@ -40,6 +41,11 @@ pub(super) fn topic_operations(caller: &Caller, name: &str) -> i32 {
     // Kafka reports them for invalid names too. The rights on the cluster stand in for those.
     let resource = name.as_ref().map_or(Resource::Cluster, Resource::Topic);
     allowed(caller, resource, [READ, WRITE, DELETE])
+}
+
+/// The operations that the caller may perform on a group, which need not exist.
+pub(super) fn group_operations(caller: &Caller, group: &GroupKey) -> i32 {
+    allowed(caller, Resource::Group(group), [READ, 0, DELETE]) & !(CREATE | ALTER)
 }
 
 fn allowed(

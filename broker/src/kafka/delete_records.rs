@@ -11,7 +11,7 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_record::Offset;
 
 use super::error::told_or_unknown;
-use super::{Caller, names};
+use super::{Caller, names, settings};
 use crate::auth::Action;
 use crate::error::BrokerError;
 
@@ -60,7 +60,9 @@ async fn delete_one(
     let topic = names::topic(caller, &image, Action::Administer, name).map_err(code)?;
     broker.way_of(principal, topic, partition).map_err(code)?;
     // Connect and Streams keep their state in compacted topics.
-    if broker.effective(topic).cleanup_policy == CleanupPolicy::Compact {
+    let has_no_policy =
+        settings::own(&topic.config, "cleanup.policy").is_some_and(|it| it.is_empty());
+    if broker.effective(topic).cleanup_policy == CleanupPolicy::Compact && !has_no_policy {
         return Err(ErrorCode::PolicyViolation.into());
     }
     let before = Offset::from_i64(offset);

@@ -20,6 +20,7 @@ use headwater_kafka::messages::{
 use headwater_kafka::{ErrorCode, Str};
 use headwater_log::PartitionKey;
 
+use super::acls::group_operations;
 use super::address::Address;
 use super::error::coordinator_code;
 use super::group_ids::instance_to_wire;
@@ -199,7 +200,7 @@ pub(super) async fn describe(
             let key = caller.group(&name)?;
             caller.broker.describe_group(&caller.principal, &key).await
         };
-        groups.push(match described.await {
+        let mut group = match described.await {
             Ok(group) => described_group(caller, name, group),
             // As Kafka says it of a group that is not there.
             Err(error) if super::error::code(&error) == ErrorCode::GroupIdNotFound => {
@@ -214,7 +215,13 @@ pub(super) async fn describe(
                 group_id: name,
                 ..Default::default()
             },
-        });
+        };
+        if request.include_authorized_operations
+            && let (0, Ok(key)) = (group.error_code, caller.group(&group.group_id))
+        {
+            group.authorized_operations = group_operations(caller, &key);
+        }
+        groups.push(group);
     }
     DescribeGroupsResponse {
         groups,
@@ -283,7 +290,7 @@ fn assignment(caller: &Caller, image: &Image, partitions: &[PartitionKey]) -> By
 /// Deletes groups with their offsets.
 pub(super) async fn delete(caller: &Caller, request: DeleteGroupsRequest) -> DeleteGroupsResponse {
     let mut results = Vec::new();
-    for name in request.groups_names {
+    for name in distinct(request.groups_names, Str::clone) {
         let deleted = async {
             let key = caller.group(&name)?;
             caller.broker.delete_group(&caller.principal, &key).await

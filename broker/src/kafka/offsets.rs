@@ -1,5 +1,7 @@
 //! `ListOffsets` and `OffsetForLeaderEpoch`: from a time, or an epoch, to an offset.
 
+use std::collections::BTreeSet;
+
 use futures::future::join_all;
 use headwater_core::metadata::Image;
 use headwater_kafka::ErrorCode;
@@ -43,7 +45,11 @@ pub(super) async fn list(
         partitions.map(|partition| (topic.name.clone(), partition.partition_index))
     }));
     let mut topics = Vec::new();
-    for topic in request.topics {
+    let mut seen = BTreeSet::new();
+    for mut topic in request.topics {
+        let is_new =
+            |it: &ListOffsetsPartition| seen.insert((topic.name.clone(), it.partition_index));
+        topic.partitions.retain(is_new);
         if topic.partitions.is_empty() {
             continue;
         }

@@ -47,7 +47,7 @@ pub(super) fn apply(
         }
     }
     config.check_kafka()?;
-    check_tier(caller, topic, &config)?;
+    check_tier(topic, &config)?;
     if !caller.broker.image().supports(KAFKA_LEVEL) {
         config.drop_redundant_kafka_values();
         if let Some((name, _)) = config.kafka.iter().next() {
@@ -60,26 +60,16 @@ pub(super) fn apply(
     Ok(config)
 }
 
-/// Rejects changes that ask for a missing tier, or for the deletion of uploaded records.
-fn check_tier(
-    caller: &Caller,
-    topic: Option<&Topic>,
-    config: &TopicConfig,
-) -> Result<(), BrokerError> {
+/// Rejects changes that ask for the deletion of uploaded records.
+fn check_tier(topic: Option<&Topic>, config: &TopicConfig) -> Result<(), BrokerError> {
     const DELETE_ON_DISABLE: &str = "remote.log.delete.on.disable";
     let before = topic.map(|topic| &topic.config);
-    let becomes = |is: fn(&TopicConfig) -> bool| is(config) && !before.is_some_and(is);
-    if caller.broker.settings.tier.is_none() && becomes(|it| it.tiering == Some(true)) {
-        let problem =
-            "cannot be true, because the broker has no tier; set tier.url, or leave it out";
-        return Err(rejected("remote.storage.enable", problem));
-    }
     let partitions = topic.iter().flat_map(|topic| &topic.partitions);
     let mut heads = partitions.filter_map(|partition| partition.tier);
     let deletes = |it: &TopicConfig| {
         it.tiering == Some(false) && own(it, DELETE_ON_DISABLE).as_deref() == Some("true")
     };
-    if becomes(deletes) && heads.any(|head| head.start < head.end) {
+    if deletes(config) && !before.is_some_and(deletes) && heads.any(|head| head.start < head.end) {
         let problem = "cannot be true while the tier has records of this topic, which stay until they \
                        expire; leave it out, or delete the records first";
         return Err(rejected(DELETE_ON_DISABLE, problem));
@@ -87,7 +77,7 @@ fn check_tier(
     Ok(())
 }
 
-fn own(config: &TopicConfig, name: &str) -> Option<String> {
+pub(super) fn own(config: &TopicConfig, name: &str) -> Option<String> {
     config.kafka_value(KafkaKey::find(name)?)
 }
 

@@ -93,6 +93,11 @@ impl Client {
 
     /// Waits until every broker is ready to coordinate.
     pub(crate) fn load_coordinators(&mut self) {
+        // Headwater creates the topic for groups at the first request that writes.
+        self.call(LEADER, "JoinGroup", 4, &join_request("load", None));
+        for broker in 1..=BROKERS {
+            self.succeed(broker, "ListGroups", 4, &json!({}));
+        }
         for number in 0..200 {
             let group = format!("load-{number}");
             let request = json!({"GroupId": group, "Topics": []});

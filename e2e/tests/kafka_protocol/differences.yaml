@@ -1,27 +1,91 @@
-- reason: A name or value of 32,767 bytes gets its usual error in admin requests. Kafka fails with UNKNOWN_SERVER_ERROR, because its message is too long.
+# The permitted differences from Apache Kafka. docs/clients.md lists them for users.
+# comparison.rs describes the keys of a match, and pattern.rs their syntax. A match that permits nothing fails the test.
+
+- reason: Headwater serves fewer APIs, versions and features, and ApiVersions says so.
   matches:
-    - api: ElectLeaders|AlterPartitionReassignments|DescribeProducers|CreateTopics
-      case: "*Topic maximum|*Name maximum|*Value maximum"
+    - {api: ApiVersions, field: "ApiKeys[*|SupportedFeatures[*|FinalizedFeatures*"}
+
+- reason: Transactions are not implemented, so a producer with a transactional id fails at once.
+  matches:
+    - {api: InitProducerId, case: "*TransactionalId *", field: ErrorCode, headwater: ErrorCode=53}
+
+- reason: Fetch sessions are declined, as a Kafka with a full session cache declines them.
+  matches:
+    - {api: Fetch, case: "*SessionEpoch zero", field: SessionId}
+
+- reason: Kafka fails on these values with an internal error, or closes the connection. Headwater serves them, or names the fault.
+  matches:
+    - api: Fetch|ListOffsets
+      case: "*IsolationLevel *|*SessionId m*|*MaxBytes minimum|*MaxBytes negative"
+      kafka: "*ErrorCode=-1"
+    - api: DescribeConfigs|AlterConfigs|IncrementalAlterConfigs|ElectLeaders|AlterPartitionReassignments
+      case: "*Topic maximum|*Name maximum|*Value maximum|*ConfigOperation *"
       field: "*ErrorCode"
       kafka: "*ErrorCode=-1"
+    - {api: JoinGroup, case: "*GroupInstanceId maximum", field: ErrorCode|then.State, kafka: ErrorCode=-1}
+    - {api: DescribeAcls|CreateAcls|DeleteAcls, case: "* zero", headwater: "*ErrorCode=54", kafka: outcome=connection closed}
 
-- reason: An ACL request with the value UNKNOWN gets SECURITY_DISABLED like any other. Kafka closes the connection.
+- reason: Kafka stores a batch whose offset deltas are wrong, and drops bytes after a batch. Consumers would miss acknowledged records.
   matches:
-    - api: DescribeAcls|CreateAcls|DeleteAcls
-      case: "* zero"
-      headwater: "*ErrorCode=54"
-      kafka: outcome=connection closed
+    - {api: Produce, case: "*$batch:same-offsets|*$batch:trailing-bytes", headwater: "*ErrorCode=87"}
 
-- reason: A topic without a replication factor gets three replicas and a minimum ISR of two, so that it survives the loss of a broker.
+- reason: A partition that is repeated in a Produce request gets all its batches. Kafka drops all but the last, and reports success.
+  matches:
+    - {api: Produce, case: "*TopicData repeated|*PartitionData repeated", field: "*.length|Responses[1].*|*PartitionResponses[1].*"}
+
+- reason: Only the leader validates a batch. It reports the fault in the message, without record errors or the log start offset.
+  matches:
+    - {api: Produce, case: "*Records = *", field: "*.LogStartOffset|*.RecordErrors*", headwater: "*.BaseOffset=-1"}
+    - {api: Produce, case: "wrong-broker: *Records empty|wrong-broker: *Records unknown", headwater: "*ErrorCode=6"}
+
+- reason: A repeated group, partition or resource is described once, so that a small request cannot cause a huge response.
+  matches:
+    - api: DescribeGroups|OffsetFetch|DescribeConfigs
+      case: "*Groups repeated|*Topics repeated|*PartitionIndexes repeated|*Resources repeated"
+      field: "*.length|*[1].*"
+
+- reason: A group id has at most 1,024 bytes, because every stored record of the group repeats it.
+  matches:
+    - api: "*Group|*Groups|Heartbeat|Offset*"
+      case: "*GroupId maximum|*Groups[0] maximum|*GroupsNames[0] maximum"
+      headwater: "*ErrorCode=24"
+
+- reason: Headwater 0.1 accepted these requests, and programs written against it keep working.
+  matches:
+    - {api: ApiVersions, case: "*ClientSoftware*", field: ErrorCode, kafka: ErrorCode=42}
+    - {api: JoinGroup, case: "*SessionTimeoutMs = 5999|known member, *: Protocols.Name *", headwater: GenerationId=set}
+    - {api: Fetch, case: "shared-topic: ReplicaId *|shared-topic: *LastFetchedEpoch *", headwater: "*.HighWatermark=3"}
+    - {api: ListOffsets|OffsetForLeaderEpoch, case: "shared-topic: *LeaderEpoch minimum"}
+    - {api: OffsetCommit, case: "*CommittedLeaderEpoch minimum", field: "*.CommittedLeaderEpoch"}
+    - {api: CreateTopics, case: "*segment.bytes,Value:1048575}|*remote.storage.enable,Value:true}", kafka: "*ErrorCode=40"}
+
+- reason: A rejected JoinGroup request creates no group, so that it takes no memory.
+  matches:
+    - {api: JoinGroup, case: "new member, missing-group: Protocol*", field: then.State, headwater: ErrorCode=23}
+
+- reason: Headwater cannot keep the promise of LogAppendTime, and an automatic unclean election would lose acknowledged records.
+  matches:
+    - {api: CreateTopics, case: "*Value:LogAppendTime}|*unclean.leader.election.enable,Value:true}", headwater: "*ErrorCode=40"}
+
+- reason: CreateTopics returns a setting as it is stored, in the spelling that DescribeConfigs has on both. Kafka echoes the request.
+  matches:
+    - api: CreateTopics
+      case: "*Value:delete, compact}|*dirty.ratio,*|*Value:False}|*Value:FALSE}|*Value: 1000 }|*Value:+5}"
+      field: "*.Value"
+
+- reason: Defaults are Headwater's. Three replicas with a minimum ISR of two survive the loss of a broker, and small segments reach the tier soon.
   matches:
     - api: CreateTopics
       case: "*Topics.Assignments empty|*Topics.ReplicationFactor negative"
       field: "*.ReplicationFactor|*[min.insync.replicas].Value"
       headwater: "*.ReplicationFactor=3"
+    - {api: DescribeConfigs, case: "broker, *", field: "*[min.insync.replicas]*.Value"}
+    - {api: DescribeConfigs, case: "topic, *", field: "*[segment.bytes]*.Value|*[segment.ms].Value"}
+
+- reason: A broker's settings are read-only, because its configuration file is their one source.
+  matches:
+    - {api: DescribeConfigs, case: "broker, *", field: "*.ReadOnly"}
 
 - reason: The limit on partitions applies to each new topic. Kafka rejects the whole request, even for a topic that exists.
   matches:
-    - api: CreateTopics
-      case: "shared-topic: Topics.NumPartitions maximum"
-      field: "*ErrorCode"
-      headwater: "*ErrorCode=36"
+    - {api: CreateTopics, case: "shared-topic: Topics.NumPartitions maximum", field: "*ErrorCode", headwater: "*ErrorCode=36"}

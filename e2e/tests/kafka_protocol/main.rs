@@ -45,7 +45,7 @@ fn run(runner: &mut Runner, api: &Api) -> Observations {
 }
 
 #[test]
-#[ignore = "needs a minute"]
+#[ignore = "needs two minutes"]
 fn headwater_responds_as_kafka_did() {
     let ports: Vec<u16> = (0..BROKERS).map(|_| free_port()).collect();
     let _cluster = start_cluster((1..).zip(&ports).map(|(id, port)| BrokerOptions {

@@ -78,9 +78,9 @@ mod tests {
 
     #[test]
     fn only_a_produce_request_may_be_large() {
-        assert_eq!(judge(&[0, 0x30, 0, 0, 0, 0, 0, 12]), Ok(3 << 20));
-        let (bytes, max) = (3 << 20, PLAIN_FRAME_BYTES_MAX);
-        let fetch = judge(&[0, 0x30, 0, 0, 0, 1, 0, 12]);
+        assert_eq!(judge(&[0, 0x90, 0, 0, 0, 0, 0, 12]), Ok(9 << 20));
+        let (bytes, max) = (9 << 20, PLAIN_FRAME_BYTES_MAX);
+        let fetch = judge(&[0, 0x90, 0, 0, 0, 1, 0, 12]);
         assert_eq!(fetch, Err(FrameError::TooLarge { bytes, max, key: 1 }));
         let (bytes, max) = (0xa0_00_01, PRODUCE_BYTES_MAX);
         let produce = judge(&[0, 0xa0, 0, 1, 0, 0, 0, 12]);

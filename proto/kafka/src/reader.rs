@@ -7,7 +7,7 @@ use bytes::Bytes;
 use bytes_utils::Str;
 
 use crate::error::{CodecError, Problem};
-use crate::limits::{LIST_BYTES_FREE, LIST_BYTES_PER_BYTE, STRING_BYTES_MAX};
+use crate::limits::{LIST_BYTES_FREE, LIST_BYTES_MAX, LIST_BYTES_PER_BYTE, STRING_BYTES_MAX};
 use crate::wire::{Tagged, Wire, read};
 
 /// Reads fields out of a frame. No length is believed before the bytes behind it are there.
@@ -84,7 +84,7 @@ impl Reader {
 }
 
 fn list_bytes_max(frame: &Bytes) -> usize {
-    LIST_BYTES_PER_BYTE * frame.len() + LIST_BYTES_FREE
+    (LIST_BYTES_PER_BYTE * frame.len()).min(LIST_BYTES_MAX) + LIST_BYTES_FREE
 }
 
 impl Wire for Reader {

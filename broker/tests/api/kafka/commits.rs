@@ -4,7 +4,10 @@ use headwater_proto::v1;
 use kafka_protocol::messages::offset_commit_request::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use kafka_protocol::messages::{GroupId, OffsetCommitRequest, OffsetFetchRequest};
+use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
+use kafka_protocol::messages::{
+    GroupId, OffsetCommitRequest, OffsetFetchRequest, SyncGroupRequest,
+};
 
 use super::*;
 use crate::groups::{Member, open};
@@ -63,4 +66,22 @@ async fn a_client_with_the_longest_id_can_join() {
     kafka.client_id = Some(StrBytes::from_string("é".repeat(16_383)));
     let join = super::codes::join(&GroupId("workers".into()));
     assert_eq!(kafka.ask(3, &join).await.error_code, 0);
+}
+
+/// Kafka Streams and Connect send the assignments of all members in one request.
+#[tokio::test]
+async fn a_leader_can_assign_several_mebibytes() {
+    let (_harness, mut kafka) = start(&[("groups.first_rebalance_delay", "0s")]).await;
+    let group = GroupId("workers".into());
+    let joined = kafka.ask(3, &super::codes::join(&group)).await;
+    let assignment = SyncGroupRequestAssignment::default()
+        .with_member_id(joined.member_id.clone())
+        .with_assignment(vec![7; 5 << 20].into());
+    let request = SyncGroupRequest::default()
+        .with_group_id(group)
+        .with_generation_id(joined.generation_id)
+        .with_member_id(joined.member_id)
+        .with_assignments(vec![assignment]);
+    let synced = kafka.ask(3, &request).await;
+    assert_eq!((synced.error_code, synced.assignment.len()), (0, 5 << 20));
 }

@@ -81,7 +81,10 @@ impl Member {
 
     /// Takes over what it says now.
     pub(super) fn update(&mut self, join: Join, now_ms: u64) {
+        // As in Kafka, a static member stays static if it joins again without its instance id.
+        let instance = self.profile.instance.take();
         self.profile = profile(&join);
+        self.profile.instance = join.instance.or(instance);
         self.protocols = join.protocols;
         self.heard_ms = now_ms;
     }

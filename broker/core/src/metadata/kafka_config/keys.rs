@@ -76,7 +76,8 @@ keys! {
     "remote.storage.enable": Boolean, Some("false"), None;
     "retention.bytes": Long(i64::MIN), Some("-1"), Some("log.retention.bytes");
     "retention.ms": Long(-1), Some("604800000"), Some("log.retention.ms");
-    "segment.bytes": Int(1 << 20, INT_MAX), Some("1073741824"), Some("log.segment.bytes");
+    // Kafka 4 demands 1 MiB. Kafka 3 and Headwater 0.1 accept less.
+    "segment.bytes": Int(64 << 10, INT_MAX), Some("1073741824"), Some("log.segment.bytes");
     "segment.index.bytes": Int(4, INT_MAX), Some("10485760"), Some("log.index.size.max.bytes");
     "segment.jitter.ms": Long(0), Some("0"), Some("log.roll.jitter.ms");
     "segment.ms": Long(1), Some("604800000"), Some("log.roll.ms");
