@@ -26,7 +26,7 @@ fn headwater_needs_less_cpu_and_memory_than_kafka() {
         let ours = measure(&headwater.bootstrap, headwater.broker.pid(), "");
         drop(headwater);
         let apache = Apache::start(SERVER_JVM);
-        let theirs = measure(&apache.bootstrap, apache.server.process.pid(), flush);
+        let theirs = measure(&apache.bootstrap, apache.server.pid(), flush);
         eprintln!("{durability}:\n  Headwater {ours:.2?}\n  Kafka     {theirs:.2?}");
         assert!(ours.produce_us < theirs.produce_us);
         assert!(ours.consume_us < theirs.consume_us);

@@ -1,11 +1,6 @@
 //! One broker of Headwater, and one of Apache Kafka.
 
-use std::net::TcpStream;
-
-use headwater_e2e::{Broker, BrokerOptions, free_port, headwater};
-use tempfile::TempDir;
-
-use crate::job::{Job, QUICK_JVM, java, properties};
+use headwater_e2e::{ApacheKafka, Broker, BrokerOptions, free_port, headwater};
 
 pub(crate) struct Headwater {
     pub(crate) broker: Broker,
@@ -55,40 +50,16 @@ impl Headwater {
     }
 }
 
-/// A node that is broker and controller, with Kafka's defaults except for the replication of internal topics and the delay of
-/// a group's first rebalance.
+/// One node.
 pub(crate) struct Apache {
-    pub(crate) server: Job,
+    pub(crate) server: ApacheKafka,
     pub(crate) bootstrap: String,
-    _data: TempDir,
 }
 
 impl Apache {
     pub(crate) fn start(jvm_options: &str) -> Apache {
-        let data = tempfile::tempdir().unwrap();
-        let [bootstrap, controller] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port()));
-        let settings = format!(
-            "process.roles=broker,controller
-             node.id=1
-             controller.quorum.voters=1@{controller}
-             controller.listener.names=CONTROLLER
-             listeners=PLAINTEXT://{bootstrap},CONTROLLER://{controller}
-             log.dirs={}/logs
-             offsets.topic.replication.factor=1
-             transaction.state.log.replication.factor=1
-             transaction.state.log.min.isr=1
-             group.initial.rebalance.delay.ms=0",
-            data.path().display()
-        );
-        let file = properties(data.path(), &settings);
-        let format = "kafka.tools.StorageTool format -t aGVhZHdhdGVyLXByb29mcw -c";
-        Job::start(java(QUICK_JVM, format).arg(&file), "").finish();
-        let mut server = Job::start(java(jvm_options, "kafka.Kafka").arg(&file), "");
-        server.until("Kafka listens", |_| TcpStream::connect(&bootstrap).is_ok());
-        Apache {
-            server,
-            bootstrap,
-            _data: data,
-        }
+        let server = ApacheKafka::start(1, jvm_options, "");
+        let bootstrap = format!("127.0.0.1:{}", server.ports()[0]);
+        Apache { server, bootstrap }
     }
 }
