@@ -22,7 +22,7 @@ pub(crate) struct KafkaClient {
     pub(crate) name: &'static str,
     /// Whether records may be given a time.
     pub(crate) stamps: bool,
-    /// Without idempotence, a retry may store a record twice.
+    /// Without idempotence, a retry may duplicate or reorder records.
     pub(crate) is_idempotent: bool,
 }
 

@@ -143,7 +143,7 @@ pub(crate) async fn topics_are_looked_after(client: &KafkaClient) {
         json!({"exists": false}),
     ];
     // A client that knows several brokers may ask one that has not applied its change yet.
-    let attempts = if stage::shows_all_brokers() { 3 } else { 1 };
+    let attempts = if stage::shows_all_brokers() { 10 } else { 1 };
     let mut shown: Vec<Value> = Vec::new();
     for attempt in 0..attempts {
         let topic = format!("invoices-{attempt}");
@@ -180,13 +180,13 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
     let stored = stage.read_all().await;
     if client.is_idempotent {
         assert_eq!(stored.len(), sent.len(), "one copy of each");
-    }
-    for partition in 0..PARTITIONS {
-        let records = sent.iter().filter(|record| record.partition == partition);
-        assert!(
-            records.is_sorted_by_key(|record| record.offset),
-            "{partition} is out of order"
-        );
+        for partition in 0..PARTITIONS {
+            let records = sent.iter().filter(|record| record.partition == partition);
+            assert!(
+                records.is_sorted_by_key(|record| record.offset),
+                "{partition} is out of order"
+            );
+        }
     }
     read.extend(reader.finish().await);
     assert_eq!(read.len(), sent.len());

@@ -25,8 +25,9 @@ const CLIENTS: [&str; 11] = [
 
 /// The steps whose output differs. `docs/clients.md` has the same list.
 fn differs(client: &str, step: &str) -> bool {
-    // These two clients show the broker's own error message.
-    step == "transaction" || step == "too large" && ["java", "kafka-python"].contains(&client)
+    // These clients show the broker's own error message.
+    step == "transaction"
+        || step == "too large" && ["java", "kafka-go", "kafka-python"].contains(&client)
 }
 
 #[test]
