@@ -18,7 +18,7 @@
     - api: Fetch|ListOffsets
       case: "*IsolationLevel *|*SessionId m*|*MaxBytes minimum|*MaxBytes negative"
       kafka: "*ErrorCode=-1"
-    - api: DescribeConfigs|AlterConfigs|IncrementalAlterConfigs|ElectLeaders|AlterPartitionReassignments
+    - api: DescribeConfigs|AlterConfigs|IncrementalAlterConfigs|ElectLeaders|AlterPartitionReassignments|DescribeProducers|CreateTopics
       case: "*Topic maximum|*Name maximum|*Value maximum|*ConfigOperation *"
       field: "*ErrorCode"
       kafka: "*ErrorCode=-1"

@@ -115,7 +115,7 @@ fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Obser
         State::WrongBroker | State::WrongCoordinator => home % BROKERS + 1,
         _ => home,
     };
-    let outcome = exchange(client, broker, api, case.version, &body);
+    let outcome = exchange(client, &mut fixture, broker, api, case.version, &body);
     let ports = client.ports.clone();
     let normalize = |api, version, response: &Value| {
         let normalizer = Normalizer {
@@ -145,6 +145,7 @@ fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Obser
 /// The response, or what happens instead.
 fn exchange(
     client: &mut Client,
+    fixture: &mut Fixture,
     broker: i64,
     api: &Api,
     version: i16,
@@ -165,6 +166,7 @@ fn exchange(
     if let Some((group, before @ 1..)) = joined_group.zip(before)
         && waits_for_others(client, broker, group, before, &connection)
     {
+        fixture.waiting_members.push(connection);
         return Err("waits for the other members");
     }
     let response = connection.receive(api, version).ok_or(CLOSED)?;

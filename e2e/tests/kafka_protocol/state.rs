@@ -66,8 +66,8 @@ pub(crate) struct Fixture {
     number: usize,
     /// Placeholders and their values.
     bindings: Vec<(String, Value)>,
-    /// The connection of the second member in [`State::RebalancingGroup`].
-    waiting_member: Option<Connection>,
+    /// The connections of members that wait for a rebalance. Headwater drops a new member that disconnects.
+    pub(crate) waiting_members: Vec<Connection>,
 }
 
 impl Fixture {
@@ -75,7 +75,7 @@ impl Fixture {
         let mut fixture = Fixture {
             number,
             bindings: Vec::new(),
-            waiting_member: None,
+            waiting_members: Vec::new(),
         };
         let own = format!("topic-{number}");
         let mut existing = |name: &str| {
@@ -140,7 +140,7 @@ impl Fixture {
             let (api, mut second) = (Api::named("JoinGroup"), client.connect(coordinator));
             let join = complete(&api.request.fields, 3, &join_request(&group, None));
             second.send(api, 3, &join);
-            self.waiting_member = Some(second);
+            self.waiting_members.push(second);
             wait().until_blocking("the group rebalances", || {
                 let group = client.describe_group(coordinator, &group);
                 observe(group, |it| it["GroupState"] == "PreparingRebalance")
