@@ -16,8 +16,14 @@ impl EncodedCommand {
     /// The persisted form of a command.
     ///
     /// # Errors
-    /// Says why the command is refused whatever the image holds: only then it cannot be read again, or is too long.
+    /// If the command is too long or cannot be read back, or if a broker is too old to read it. Even a command that the image
+    /// would reject is in the log first, and stops every broker that cannot read it.
     pub fn of(command: &Command, image: &Image) -> Result<EncodedCommand, Refused> {
+        let asked = command.feature_level();
+        if !image.supports(asked) {
+            let known = image.feature_level_max();
+            return Err(Refused::FeatureLevelUnknown { asked, known });
+        }
         let encoded = EncodedCommand::read(encode_command(command).into());
         encoded.map_err(|error| {
             let refused = image.clone().apply(command).err();

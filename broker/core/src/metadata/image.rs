@@ -160,6 +160,12 @@ impl Image {
         self.feature_level
     }
 
+    /// The highest feature level that every broker supports.
+    pub(super) fn feature_level_max(&self) -> u32 {
+        let levels = self.brokers().map(|broker| broker.feature_level_max);
+        levels.min().unwrap_or(self.feature_level)
+    }
+
     /// Whether the cluster is at a feature level, or can be raised to it.
     pub fn supports(&self, level: u32) -> bool {
         self.feature_level >= level || self.brokers().all(|it| it.feature_level_max >= level)
@@ -333,8 +339,7 @@ impl Image {
         if level <= self.feature_level {
             return Ok(Applied::Nothing);
         }
-        let known = self.brokers().map(|broker| broker.feature_level_max).min();
-        let known = known.unwrap_or(self.feature_level);
+        let known = self.feature_level_max();
         if level > known {
             let asked = level;
             return Err(Refused::FeatureLevelUnknown { asked, known });

@@ -6,6 +6,7 @@ use headwater_record::Offset;
 use super::*;
 use crate::ids::PartitionIdx;
 use crate::limits::{TIER_HEADS_PER_COMMAND_MAX, TOMBSTONE_HEADS_MAX};
+use crate::metadata::EncodedCommand;
 use crate::metadata::testing::level_1;
 use crate::metadata::tier::{
     CommitTierHeads, JudgedHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRefused,
@@ -387,4 +388,20 @@ fn a_level_is_raised_only_as_far_as_every_broker_knows() {
     let mut empty = Image::default();
     empty.apply(&form()).unwrap();
     refused(&empty, raise, "FEATURE_LEVEL_UNKNOWN", message);
+}
+
+/// A released broker exits when it finds such an entry in the metadata log.
+#[test]
+fn no_command_is_encoded_that_a_broker_cannot_read() {
+    let mut image = Image::empty_at(6);
+    image.apply(&form()).unwrap();
+    let mut released = registration(1, &[1]);
+    released.feature_level_max = 6;
+    image.apply(&Command::RegisterBroker(released)).unwrap();
+    let raise = Command::RaiseFeatureLevel { level: 8 };
+    let refusal = Refused::FeatureLevelUnknown { asked: 8, known: 6 };
+    assert_eq!(EncodedCommand::of(&raise, &image), Err(refusal));
+    let upgraded = registration(1, &[1, 2]);
+    image.apply(&Command::RegisterBroker(upgraded)).unwrap();
+    EncodedCommand::of(&raise, &image).unwrap();
 }
