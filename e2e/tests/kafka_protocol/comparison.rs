@@ -44,7 +44,6 @@ pub(crate) fn permitted() -> Vec<Permitted> {
 #[derive(Default)]
 pub(crate) struct Comparison {
     pub(crate) cases: usize,
-    pub(crate) permitted_cases: usize,
     pub(crate) failed_cases: usize,
     /// Indexes of the entries and matchers that permitted something.
     used: BTreeSet<(usize, usize)>,
@@ -88,7 +87,6 @@ impl Comparison {
                 }
             }
             if paths.is_empty() && !has_panicked {
-                self.permitted_cases += 1;
                 continue;
             }
             self.failed_cases += 1;

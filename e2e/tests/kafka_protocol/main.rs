@@ -71,9 +71,9 @@ fn headwater_responds_as_kafka_did() {
     assert_every_advertised_version_has_cases(&ports);
     assert_eq!(comparison.unused(&permitted), [""; 0], "unused");
     let counts = format!(
-        "{} cases, of which {} have one of {} permitted differences",
-        comparison.cases,
-        comparison.permitted_cases,
+        "{},{:03} cases and {} permitted differences",
+        comparison.cases / 1_000,
+        comparison.cases % 1_000,
         permitted.len()
     );
     let manual = std::fs::read_to_string(repository().join("docs/clients.md")).unwrap();

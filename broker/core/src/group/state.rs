@@ -148,7 +148,7 @@ const GROUP_BYTES: usize = 640;
 const TOPIC_BYTES: usize = 320;
 const MEMBER_BYTES: usize = 768;
 const HOLD_BYTES: usize = 80;
-const OFFSET_BYTES: usize = 80;
+const OFFSET_BYTES: usize = 96;
 
 fn offset_bytes(offset: &CommittedOffset) -> usize {
     OFFSET_BYTES + offset.metadata.len()

@@ -56,7 +56,7 @@ async fn a_grpc_member_starts_where_a_sentinel_points() {
         };
         let mut member = Member::join(&harness, from_the_end).await.unwrap();
         member.hear_until(|it| !it.reads.is_empty()).await;
-        assert_eq!(member.reads[&("t".to_owned(), 0)], start, "{group}");
+        assert_eq!(Vec::from_iter(member.reads.values()), [&start], "{group}");
     }
 }
 

@@ -79,7 +79,6 @@ async fn values_are_read_and_shown_with_kafkas_spelling() {
         ("preallocate", "1", None),
         ("unclean.leader.election.enable", "False", Some("false")),
         ("remote.storage.enable", "false", Some("false")),
-        ("remote.storage.enable", "true", Some("true")),
         ("message.timestamp.type", " CreateTime", Some("CreateTime")),
         ("message.timestamp.type", "createtime", None),
         ("compression.type", " lz4 ", Some("lz4")),
@@ -273,4 +272,13 @@ async fn an_old_cluster_raises_its_feature_level_for_the_first_value_that_needs_
         assert_eq!(alter(&mut kafka, TOPIC, "kept", &changes).await, 0);
         assert_eq!(harness.broker.image().feature_level(), level);
     }
+}
+
+/// Kafka rejects it. MirrorMaker 2 copies it from a tiered topic, and would stall.
+#[tokio::test]
+async fn tiering_without_a_tier_is_accepted_and_not_shown() {
+    let (_harness, mut kafka) = start(&[]).await;
+    create(&mut kafka, "t", &[]).await;
+    let code = replace(&mut kafka, "t", &[("remote.storage.enable", Some("true"))]).await;
+    assert_eq!((code, own(&mut kafka, "t").await), (0, Vec::new()));
 }
