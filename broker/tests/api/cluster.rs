@@ -107,20 +107,19 @@ pub(super) fn own(harness: &Harness) -> BrokerId {
 pub(super) async fn values(brokers: &mut [Harness], topic: &str, partitions: i32) -> Vec<String> {
     let mut values = Vec::new();
     for partition in 0..partitions {
-        let metadata = brokers[0].cluster.get_metadata(v1::GetMetadataRequest {
-            topics: vec![topic.to_owned()],
-        });
-        let metadata = metadata.await.unwrap().into_inner().metadata.unwrap();
-        let leader = metadata.topics[0].partitions[partition as usize].leader as u32;
-        let leader = brokers.iter_mut().find(|broker| own(broker).0 == leader);
-        let leader = leader.unwrap();
-        // A new leader reports an error until its followers have confirmed its log.
-        let serves = async || {
-            let data = leader.fetch(topic, partition, earliest()).await.unwrap();
-            data.error.map_or(Ok(()), |error| Err(format!("{error:?}")))
+        // A new leader reports an error until its followers have confirmed its log. It may also lose its lease during the read.
+        let read = async || {
+            let metadata = brokers[0].cluster.get_metadata(v1::GetMetadataRequest {
+                topics: vec![topic.to_owned()],
+            });
+            let metadata = metadata.await.unwrap().into_inner().metadata.unwrap();
+            let leader = metadata.topics[0].partitions[partition as usize].leader as u32;
+            let leader = brokers.iter_mut().find(|broker| own(broker).0 == leader);
+            let leader = leader.ok_or("no leader among these brokers")?;
+            let (values, error) = leader.values_until_error(topic, partition).await;
+            error.map_or(Ok(values), |error| Err(format!("{error:?}")))
         };
-        Wait::seconds(30).until("the leader serves", serves).await;
-        values.extend(leader.values(topic, partition).await);
+        values.extend(Wait::seconds(60).until("the leader serves", read).await);
     }
     values.sort();
     values

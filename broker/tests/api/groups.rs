@@ -178,9 +178,12 @@ async fn a_group_goes_on_where_it_was_after_a_restart() {
 
     let mut harness = harness.restart(&[]).await;
     harness.produce("orders", 0, &["e"]).await;
-    let mut member = Member::join(&harness, open("billing", &["orders"]))
-        .await
-        .unwrap();
+    // It sends no heartbeats while the first member's session expires.
+    let patient = v1::ConsumeOpen {
+        session_timeout_ms: 300_000,
+        ..open("billing", &["orders"])
+    };
+    let mut member = Member::join(&harness, patient).await.unwrap();
     member.has_values(2).await;
     member.values.sort();
     assert_eq!(

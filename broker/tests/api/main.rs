@@ -171,12 +171,20 @@ impl Harness {
 
     /// Everything readable in one partition, from its start, without waiting.
     async fn values(&mut self, topic: &str, partition: i32) -> Vec<String> {
+        self.values_until_error(topic, partition).await.0
+    }
+
+    async fn values_until_error(
+        &mut self,
+        topic: &str,
+        partition: i32,
+    ) -> (Vec<String>, Option<v1::Error>) {
         let mut values = Vec::new();
         let mut next = earliest();
         loop {
             let data = self.fetch(topic, partition, next).await.unwrap();
             if data.records.is_empty() {
-                return values;
+                return (values, data.error);
             }
             values.extend(
                 data.records.iter().map(|record| {

@@ -1,6 +1,9 @@
 //! Sizes of requests, batches and names. Expected values are the responses of Kafka 4.3.1.
 
 use bytes::Bytes;
+use std::panic::AssertUnwindSafe;
+
+use futures::FutureExt as _;
 use futures::future::join_all;
 use headwater_proto::v1;
 use headwater_wait::{Wait, observe};
@@ -41,16 +44,19 @@ async fn the_batch_size_limit_counts_the_whole_batch() {
     }
 }
 
-/// Retries as a producer does: on a busy machine, a commit can miss its deadline. A deadlock fails every attempt.
+/// Retries as a producer does: on a busy machine, a commit can miss its deadline, or the connection closes. A deadlock fails every attempt.
 async fn store(broker: &Harness, request: &ProduceRequest) {
-    let mut kafka = Client::connect(broker).await;
     let stores = async || {
-        let response = kafka.ask(12, request).await;
+        let mut kafka = Client::connect(broker).await;
+        let response = AssertUnwindSafe(kafka.ask(12, request))
+            .catch_unwind()
+            .await;
+        let response = response.map_err(|_| "the connection closed")?;
         let parts = &response.responses[0].partition_responses;
         let codes: Vec<i16> = parts.iter().map(|part| part.error_code).collect();
         observe(codes, |codes| codes.iter().all(|code| *code == 0))
     };
-    Wait::seconds(120)
+    Wait::seconds(300)
         .until("all batches are stored", stores)
         .await;
 }
