@@ -1,22 +1,12 @@
 # Responses of Apache Kafka, recorded by the test in ../main.rs. Do not edit.
 - cases:
     7 8 9 10 11 12:
-    - 'missing-topic: SessionId minimum'
-    - 'shared-topic: SessionId minimum'
-    - 'wrong-broker: SessionId minimum'
-  response:
-    ErrorCode: -1
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].ErrorCode: -1
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    7 8 9 10 11 12:
     - 'missing-topic: SessionId maximum'
+    - 'missing-topic: SessionId minimum'
     - 'shared-topic: SessionId maximum'
+    - 'shared-topic: SessionId minimum'
     - 'wrong-broker: SessionId maximum'
+    - 'wrong-broker: SessionId minimum'
   response:
     ErrorCode: -1
     Responses.length: 1
@@ -86,62 +76,7 @@
     Responses[0].Partitions[0].HighWatermark: -1
     Responses[0].Topic: $topic
 - cases:
-    '11':
-    - 'wrong-broker: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].ErrorCode: 6
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '12':
-    - 'wrong-broker: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].ErrorCode: 6
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '7':
-    - 'wrong-broker: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].ErrorCode: 6
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '8':
-    - 'wrong-broker: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].ErrorCode: 6
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '9':
-    - 'wrong-broker: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].ErrorCode: 6
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '10':
+    7 8 9 10 11 12:
     - 'wrong-broker: SessionEpoch zero'
   response:
     Responses.length: 1
@@ -238,72 +173,7 @@
     Responses[0].Partitions[0].HighWatermark: -1
     Responses[0].Topic: $topic
 - cases:
-    '9':
-    - 'shared-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].HighWatermark: 3
-    Responses[0].Partitions[0].LastStableOffset: 3
-    Responses[0].Partitions[0].LogStartOffset: 0
-    Responses[0].Partitions[0].Records: 00000000000000000000004c00000000025b29c4a40000000000020000018bcfe568000000018bcfe56814ffffffffffffffffffffffffffff0000000310000000026b02760010002802026b02760010001404026b027600
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '10':
-    - 'shared-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].HighWatermark: 3
-    Responses[0].Partitions[0].LastStableOffset: 3
-    Responses[0].Partitions[0].LogStartOffset: 0
-    Responses[0].Partitions[0].Records: 00000000000000000000004c00000000025b29c4a40000000000020000018bcfe568000000018bcfe56814ffffffffffffffffffffffffffff0000000310000000026b02760010002802026b02760010001404026b027600
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '7':
-    - 'shared-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].HighWatermark: 3
-    Responses[0].Partitions[0].LastStableOffset: 3
-    Responses[0].Partitions[0].LogStartOffset: 0
-    Responses[0].Partitions[0].Records: 00000000000000000000004c00000000025b29c4a40000000000020000018bcfe568000000018bcfe56814ffffffffffffffffffffffffffff0000000310000000026b02760010002802026b02760010001404026b027600
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '12':
-    - 'shared-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].HighWatermark: 3
-    Responses[0].Partitions[0].LastStableOffset: 3
-    Responses[0].Partitions[0].LogStartOffset: 0
-    Responses[0].Partitions[0].Records: 00000000000000000000004c00000000025b29c4a40000000000020000018bcfe568000000018bcfe56814ffffffffffffffffffffffffffff0000000310000000026b02760010002802026b02760010001404026b027600
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '8':
-    - 'shared-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].AbortedTransactions: null
-    Responses[0].Partitions[0].HighWatermark: 3
-    Responses[0].Partitions[0].LastStableOffset: 3
-    Responses[0].Partitions[0].LogStartOffset: 0
-    Responses[0].Partitions[0].Records: 00000000000000000000004c00000000025b29c4a40000000000020000018bcfe568000000018bcfe56814ffffffffffffffffffffffffffff0000000310000000026b02760010002802026b02760010001404026b027600
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '11':
+    7 8 9 10 11 12:
     - 'shared-topic: SessionEpoch zero'
   response:
     Responses.length: 1
@@ -501,57 +371,7 @@
     Responses[0].Partitions[0].HighWatermark: -1
     Responses[0].Topic: $length:32767
 - cases:
-    '12':
-    - 'missing-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].ErrorCode: 3
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '8':
-    - 'missing-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].ErrorCode: 3
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '9':
-    - 'missing-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].ErrorCode: 3
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '10':
-    - 'missing-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].ErrorCode: 3
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '11':
-    - 'missing-topic: SessionEpoch zero'
-  response:
-    Responses.length: 1
-    Responses[0].Partitions.length: 1
-    Responses[0].Partitions[0].ErrorCode: 3
-    Responses[0].Partitions[0].HighWatermark: -1
-    Responses[0].Topic: $topic
-    SessionId: set
-- cases:
-    '7':
+    7 8 9 10 11 12:
     - 'missing-topic: SessionEpoch zero'
   response:
     Responses.length: 1

@@ -1249,490 +1249,6 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     7 8 9:
-    - 'known member, completing-group: GroupInstanceId null'
-    - 'known member, completing-group: RebalanceTimeoutMs maximum'
-    - 'known member, completing-group: unknown tag'
-    - 'known member, completing-group: valid'
-    8 9:
-    - 'known member, completing-group: Reason empty'
-    - 'known member, completing-group: Reason maximum'
-    - 'known member, completing-group: Reason unknown'
-  response:
-    GenerationId: set
-    Leader: $member
-    MemberId: $member
-    Members.length: 1
-    Members[0].MemberId: $member
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    ProtocolType: consumer
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    0 1 2 3 4 5 6:
-    - 'known member, completing-group: valid'
-    1 2 3 4 5 6:
-    - 'known member, completing-group: RebalanceTimeoutMs maximum'
-    5 6:
-    - 'known member, completing-group: GroupInstanceId null'
-    '6':
-    - 'known member, completing-group: unknown tag'
-  response:
-    GenerationId: set
-    Leader: $member
-    MemberId: $member
-    Members.length: 1
-    Members[0].MemberId: $member
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    7 8:
-    - 'known member, static-group: MemberId empty'
-  response:
-    GenerationId: set
-    Leader: $member
-    MemberId: set
-    ProtocolName: range
-    ProtocolType: consumer
-    then.Members: 1
-    then.State: Stable
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    5 6:
-    - 'known member, static-group: MemberId empty'
-  response:
-    GenerationId: set
-    Leader: $member
-    MemberId: set
-    ProtocolName: range
-    then.Members: 1
-    then.State: Stable
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    7 8 9:
-    - 'new member, empty-group: GroupInstanceId empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: ''
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    ProtocolType: consumer
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    7 8 9:
-    - 'new member, missing-group: GroupInstanceId empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: ''
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    ProtocolType: consumer
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    5 6:
-    - 'new member, empty-group: GroupInstanceId empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: ''
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    5 6:
-    - 'new member, missing-group: GroupInstanceId empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: ''
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    7 8 9:
-    - 'new member, empty-group: GroupInstanceId unknown'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: $unknown
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    ProtocolType: consumer
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    7 8 9:
-    - 'new member, missing-group: GroupInstanceId unknown'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: $unknown
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    ProtocolType: consumer
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    5 6:
-    - 'new member, empty-group: GroupInstanceId unknown'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: $unknown
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    5 6:
-    - 'new member, missing-group: GroupInstanceId unknown'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: $unknown
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    '9':
-    - 'known member, static-group: MemberId empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].GroupInstanceId: instance
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    ProtocolType: consumer
-    SkipAssignment: true
-    then.Members: 1
-    then.State: Stable
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    0 1 2 3:
-    - 'new member, empty-group: Protocols.Name maximum'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: $length:32767
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    0 1 2 3:
-    - 'new member, missing-group: Protocols.Name maximum'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: $length:32767
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    0 1 2 3:
-    - 'new member, empty-group: Protocols.Name unknown'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: $unknown
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    0 1 2 3:
-    - 'new member, missing-group: Protocols.Name unknown'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: $unknown
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    1 2 3: []
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 0
-    then.State: Empty
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    2 3: []
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 0
-    then.State: Empty
-- cases:
-    0 1 2 3:
-    - 'new member, empty-group: ProtocolType maximum'
-    - 'new member, empty-group: ProtocolType unknown'
-    - 'new member, empty-group: valid'
-    1 2 3:
-    - 'new member, empty-group: RebalanceTimeoutMs maximum'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    0 1 2 3:
-    - 'known member, missing-group: MemberId empty'
-    - 'new member, abandoned-group: GroupId maximum'
-    - 'new member, abandoned-group: GroupId unknown'
-    - 'new member, empty-group: GroupId maximum'
-    - 'new member, empty-group: GroupId unknown'
-    - 'new member, missing-group: GroupId maximum'
-    - 'new member, missing-group: GroupId unknown'
-    - 'new member, missing-group: ProtocolType maximum'
-    - 'new member, missing-group: ProtocolType unknown'
-    - 'new member, missing-group: valid'
-    '1': []
-    1 2 3:
-    - 'new member, missing-group: RebalanceTimeoutMs maximum'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    0 1 2 3:
-    - 'new member, empty-group: Protocols.Name empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    0 1 2 3:
-    - 'new member, missing-group: Protocols.Name empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    0 1 2 3:
-    - 'new member, empty-group: Protocols.Metadata unknown'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: ffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    0 1 2 3:
-    - 'new member, missing-group: Protocols.Metadata unknown'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    Members[0].Metadata: ffffff
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    0 1 2 3:
-    - 'new member, empty-group: Protocols.Metadata empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    0 1 2 3:
-    - 'new member, missing-group: Protocols.Metadata empty'
-  response:
-    GenerationId: set
-    Leader: set
-    MemberId: set
-    Members.length: 1
-    Members[0].MemberId: set
-    ProtocolName: range
-    then.Members: 1
-    then.State: CompletingRebalance
-- cases:
-    7 8 9: []
-  response:
-    GenerationId: set
-    Leader: $member
-    MemberId: $member
-    Members.length: 1
-    Members[0].GroupInstanceId: instance
-    Members[0].MemberId: $member
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    ProtocolType: consumer
-    then.Members: 0
-    then.State: Empty
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
-    7 8 9:
     - 'known member, static-group: GroupInstanceId null'
     - 'known member, static-group: RebalanceTimeoutMs maximum'
     - 'known member, static-group: unknown tag'
@@ -1759,24 +1275,6 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
-    5 6: []
-  response:
-    GenerationId: set
-    Leader: $member
-    MemberId: $member
-    Members.length: 1
-    Members[0].GroupInstanceId: instance
-    Members[0].MemberId: $member
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 0
-    then.State: Empty
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
     5 6:
     - 'known member, static-group: GroupInstanceId null'
     - 'known member, static-group: RebalanceTimeoutMs maximum'
@@ -1876,25 +1374,11 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
-    7 8 9: []
-  response:
-    GenerationId: set
-    Leader: $member
-    MemberId: $member
-    Members.length: 1
-    Members[0].MemberId: $member
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    ProtocolType: consumer
-    then.Members: 0
-    then.State: Empty
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
     7 8 9:
+    - 'known member, completing-group: GroupInstanceId null'
+    - 'known member, completing-group: RebalanceTimeoutMs maximum'
+    - 'known member, completing-group: unknown tag'
+    - 'known member, completing-group: valid'
     - 'known member, stable-group: GroupInstanceId null'
     - 'known member, stable-group: RebalanceTimeoutMs maximum'
     - 'known member, stable-group: SessionTimeoutMs = 1800000'
@@ -1902,6 +1386,9 @@
     - 'known member, stable-group: unknown tag'
     - 'known member, stable-group: valid'
     8 9:
+    - 'known member, completing-group: Reason empty'
+    - 'known member, completing-group: Reason maximum'
+    - 'known member, completing-group: Reason unknown'
     - 'known member, stable-group: Reason empty'
     - 'known member, stable-group: Reason maximum'
     - 'known member, stable-group: Reason unknown'
@@ -1922,37 +1409,23 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
-    1 2 3 4: []
-    1 2 3 4 5 6: []
-  response:
-    GenerationId: set
-    Leader: $member
-    MemberId: $member
-    Members.length: 1
-    Members[0].MemberId: $member
-    Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 0
-    then.State: Empty
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
-- cases:
     0 1 2 3 4:
     - 'known member, static-group: valid'
     0 1 2 3 4 5 6:
+    - 'known member, completing-group: valid'
     - 'known member, stable-group: SessionTimeoutMs = 1800000'
     - 'known member, stable-group: SessionTimeoutMs = 6000'
     - 'known member, stable-group: valid'
     1 2 3 4:
     - 'known member, static-group: RebalanceTimeoutMs maximum'
     1 2 3 4 5 6:
+    - 'known member, completing-group: RebalanceTimeoutMs maximum'
     - 'known member, stable-group: RebalanceTimeoutMs maximum'
     5 6:
+    - 'known member, completing-group: GroupInstanceId null'
     - 'known member, stable-group: GroupInstanceId null'
     '6':
+    - 'known member, completing-group: unknown tag'
     - 'known member, stable-group: unknown tag'
   response:
     GenerationId: set
@@ -2184,8 +1657,40 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    7 8:
+    - 'known member, static-group: MemberId empty'
+  response:
+    GenerationId: set
+    Leader: $member
+    MemberId: set
+    ProtocolName: range
+    ProtocolType: consumer
+    then.Members: 1
+    then.State: Stable
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    5 6:
+    - 'known member, static-group: MemberId empty'
+  response:
+    GenerationId: set
+    Leader: $member
+    MemberId: set
+    ProtocolName: range
+    then.Members: 1
+    then.State: Stable
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
     7 8 9:
     - 'new member, abandoned-group: GroupInstanceId empty'
+    - 'new member, empty-group: GroupInstanceId empty'
   response:
     GenerationId: set
     Leader: set
@@ -2204,8 +1709,24 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    7 8 9:
+    - 'new member, missing-group: GroupInstanceId empty'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].GroupInstanceId: ''
+    Members[0].MemberId: set
+    Members[0].Metadata: 0000000000010006736861726564ffffffff
+    ProtocolName: range
+    ProtocolType: consumer
+    then.Members: 1
+    then.State: CompletingRebalance
+- cases:
     5 6:
     - 'new member, abandoned-group: GroupInstanceId empty'
+    - 'new member, empty-group: GroupInstanceId empty'
   response:
     GenerationId: set
     Leader: set
@@ -2223,8 +1744,23 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    5 6:
+    - 'new member, missing-group: GroupInstanceId empty'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].GroupInstanceId: ''
+    Members[0].MemberId: set
+    Members[0].Metadata: 0000000000010006736861726564ffffffff
+    ProtocolName: range
+    then.Members: 1
+    then.State: CompletingRebalance
+- cases:
     7 8 9:
     - 'new member, abandoned-group: GroupInstanceId unknown'
+    - 'new member, empty-group: GroupInstanceId unknown'
   response:
     GenerationId: set
     Leader: set
@@ -2243,8 +1779,24 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    7 8 9:
+    - 'new member, missing-group: GroupInstanceId unknown'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].GroupInstanceId: $unknown
+    Members[0].MemberId: set
+    Members[0].Metadata: 0000000000010006736861726564ffffffff
+    ProtocolName: range
+    ProtocolType: consumer
+    then.Members: 1
+    then.State: CompletingRebalance
+- cases:
     5 6:
     - 'new member, abandoned-group: GroupInstanceId unknown'
+    - 'new member, empty-group: GroupInstanceId unknown'
   response:
     GenerationId: set
     Leader: set
@@ -2256,6 +1808,41 @@
     ProtocolName: range
     then.Members: 1
     then.State: CompletingRebalance
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    5 6:
+    - 'new member, missing-group: GroupInstanceId unknown'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].GroupInstanceId: $unknown
+    Members[0].MemberId: set
+    Members[0].Metadata: 0000000000010006736861726564ffffffff
+    ProtocolName: range
+    then.Members: 1
+    then.State: CompletingRebalance
+- cases:
+    '9':
+    - 'known member, static-group: MemberId empty'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].GroupInstanceId: instance
+    Members[0].MemberId: set
+    Members[0].Metadata: 0000000000010006736861726564ffffffff
+    ProtocolName: range
+    ProtocolType: consumer
+    SkipAssignment: true
+    then.Members: 1
+    then.State: Stable
     then.Topics.length: 1
     then.Topics[0].Name: $topic
     then.Topics[0].Partitions.length: 1
@@ -2264,6 +1851,7 @@
 - cases:
     0 1 2 3:
     - 'new member, abandoned-group: Protocols.Name maximum'
+    - 'new member, empty-group: Protocols.Name maximum'
   response:
     GenerationId: set
     Leader: set
@@ -2281,7 +1869,21 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     0 1 2 3:
+    - 'new member, missing-group: Protocols.Name maximum'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].MemberId: set
+    Members[0].Metadata: 0000000000010006736861726564ffffffff
+    ProtocolName: $length:32767
+    then.Members: 1
+    then.State: CompletingRebalance
+- cases:
+    0 1 2 3:
     - 'new member, abandoned-group: Protocols.Name unknown'
+    - 'new member, empty-group: Protocols.Name unknown'
   response:
     GenerationId: set
     Leader: set
@@ -2298,7 +1900,8 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
-    1 2 3: []
+    0 1 2 3:
+    - 'new member, missing-group: Protocols.Name unknown'
   response:
     GenerationId: set
     Leader: set
@@ -2306,21 +1909,20 @@
     Members.length: 1
     Members[0].MemberId: set
     Members[0].Metadata: 0000000000010006736861726564ffffffff
-    ProtocolName: range
-    then.Members: 0
-    then.State: Empty
-    then.Topics.length: 1
-    then.Topics[0].Name: $topic
-    then.Topics[0].Partitions.length: 1
-    then.Topics[0].Partitions[0].CommittedOffset: 1
-    then.Topics[0].Partitions[0].Metadata: first
+    ProtocolName: $unknown
+    then.Members: 1
+    then.State: CompletingRebalance
 - cases:
     0 1 2 3:
     - 'new member, abandoned-group: ProtocolType maximum'
     - 'new member, abandoned-group: ProtocolType unknown'
     - 'new member, abandoned-group: valid'
+    - 'new member, empty-group: ProtocolType maximum'
+    - 'new member, empty-group: ProtocolType unknown'
+    - 'new member, empty-group: valid'
     1 2 3:
     - 'new member, abandoned-group: RebalanceTimeoutMs maximum'
+    - 'new member, empty-group: RebalanceTimeoutMs maximum'
   response:
     GenerationId: set
     Leader: set
@@ -2338,7 +1940,32 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     0 1 2 3:
+    - 'known member, missing-group: MemberId empty'
+    - 'new member, abandoned-group: GroupId maximum'
+    - 'new member, abandoned-group: GroupId unknown'
+    - 'new member, empty-group: GroupId maximum'
+    - 'new member, empty-group: GroupId unknown'
+    - 'new member, missing-group: GroupId maximum'
+    - 'new member, missing-group: GroupId unknown'
+    - 'new member, missing-group: ProtocolType maximum'
+    - 'new member, missing-group: ProtocolType unknown'
+    - 'new member, missing-group: valid'
+    1 2 3:
+    - 'new member, missing-group: RebalanceTimeoutMs maximum'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].MemberId: set
+    Members[0].Metadata: 0000000000010006736861726564ffffffff
+    ProtocolName: range
+    then.Members: 1
+    then.State: CompletingRebalance
+- cases:
+    0 1 2 3:
     - 'new member, abandoned-group: Protocols.Name empty'
+    - 'new member, empty-group: Protocols.Name empty'
   response:
     GenerationId: set
     Leader: set
@@ -2355,7 +1982,20 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     0 1 2 3:
+    - 'new member, missing-group: Protocols.Name empty'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].MemberId: set
+    Members[0].Metadata: 0000000000010006736861726564ffffffff
+    then.Members: 1
+    then.State: CompletingRebalance
+- cases:
+    0 1 2 3:
     - 'new member, abandoned-group: Protocols.Metadata unknown'
+    - 'new member, empty-group: Protocols.Metadata unknown'
   response:
     GenerationId: set
     Leader: set
@@ -2373,7 +2013,21 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     0 1 2 3:
+    - 'new member, missing-group: Protocols.Metadata unknown'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].MemberId: set
+    Members[0].Metadata: ffffff
+    ProtocolName: range
+    then.Members: 1
+    then.State: CompletingRebalance
+- cases:
+    0 1 2 3:
     - 'new member, abandoned-group: Protocols.Metadata empty'
+    - 'new member, empty-group: Protocols.Metadata empty'
   response:
     GenerationId: set
     Leader: set
@@ -2388,6 +2042,18 @@
     then.Topics[0].Partitions.length: 1
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    0 1 2 3:
+    - 'new member, missing-group: Protocols.Metadata empty'
+  response:
+    GenerationId: set
+    Leader: set
+    MemberId: set
+    Members.length: 1
+    Members[0].MemberId: set
+    ProtocolName: range
+    then.Members: 1
+    then.State: CompletingRebalance
 - cases:
     0 1 2 3:
     - 'known member, completing-group: MemberId empty'
