@@ -384,13 +384,13 @@ pub const QUORUM_TICK: Duration = Duration::from_millis(50);
 
 /// How long a command waits for a quorum: as long as it takes to elect a leader, a few times over.
 pub const QUORUM_WAIT: Duration = Duration::from_secs(10);
-/// How long an admin request waits for the newest metadata before it uses this broker's. One round trip takes milliseconds.
+/// An admin request's wait for the newest metadata, after which it uses this broker's. One round trip takes milliseconds.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a change is retried while other changes of the same topic win. Below the 30 s that Kafka clients wait.
+/// Timeout for retrying a change while other changes of the same topic win. Below the 30 s that Kafka clients wait.
 pub const CONFLICT_RETRY_TIMEOUT: Duration = Duration::from_secs(20);
 /// Missing topics that have a finding at once. Clients choose the names, so this also bounds the log lines for each period.
 pub const MISSING_TOPICS_MAX: usize = 50;
-/// How long the finding for a missing topic outlasts the last request. Kafka clients refresh their metadata every 5 minutes.
+/// Lifetime of a missing topic's finding after the last request. Kafka clients refresh their metadata every 5 minutes.
 pub const MISSING_TOPIC_MS: u64 = 6 * 60 * 1_000;
 /// Producers in one `DescribeProducers` response, after which further partitions get an error. About 8 MiB.
 pub const DESCRIBED_PRODUCERS_MAX: usize = 200_000;

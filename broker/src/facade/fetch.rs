@@ -130,7 +130,7 @@ impl Read {
     }
 }
 
-/// What was read, for the metrics and the limit of the response.
+/// Totals of a read, for the metrics and the limit of the response.
 #[derive(Clone, Copy, Default)]
 struct Traffic {
     records: u64,

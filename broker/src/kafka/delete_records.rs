@@ -21,7 +21,7 @@ pub(super) async fn delete(
     caller: &Caller,
     request: DeleteRecordsRequest,
 ) -> DeleteRecordsResponse {
-    // Of several entries for one partition, the last counts.
+    // The last entry for a partition counts.
     let mut offsets: BTreeMap<Str, BTreeMap<i32, i64>> = BTreeMap::new();
     for topic in request.topics {
         for partition in topic.partitions {

@@ -313,7 +313,7 @@ pub struct CreateTopic {
     pub default_namespace: String,
     /// How many partitions.
     pub partitions: u32,
-    /// How many replicas of each; `None` is the cluster's rule. Ignored if there are assignments.
+    /// Replicas of each partition; `None` is the cluster's default. Ignored if there are assignments.
     pub replication_factor: Option<u32>,
     /// The replicas of each partition, the preferred leader first. If it is empty, the cluster places them.
     pub assignments: Vec<Vec<BrokerId>>,
