@@ -133,6 +133,13 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
     }
     stop.send_replace(true);
     sending.await.unwrap();
+    // A killed consumer may have read a partition to its end without committing. Only a surviving
+    // consumer can read these records, so reading them proves that every partition has an owner.
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    for partition in 0..PARTITIONS {
+        let record = ProducerRecord::new(TOPIC, "last").partition(partition);
+        producer.send(record).await.unwrap().await.unwrap();
+    }
 
     let partitions = admin.list_partitions(TOPIC).await.unwrap();
     let ends: BTreeMap<_, _> = partitions
