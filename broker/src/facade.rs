@@ -5,6 +5,7 @@
 
 mod admin;
 mod fetch;
+mod forwarded;
 mod group;
 mod health;
 mod operate;
@@ -22,7 +23,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 pub use admin::{TopicChange, TopicPlan};
-pub use fetch::{FetchEntry, FetchRequest, FetchedPartition, Payload, ReadTerms};
+pub use fetch::FetchRequest;
 pub use group::{
     Beginning, ClassicJoin, GroupView, Lag, PartitionView, ReadElsewhere, Reset, ResetTo,
 };
@@ -30,8 +31,6 @@ use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
 pub use produce::{ProduceRequest, Produced, RecordsRequest};
-pub use replicas::LogDir;
-pub use route::{Elsewhere, Route};
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
 pub use verify::{Verified, VerifyEvent};
@@ -42,13 +41,15 @@ use crate::config::Settings;
 use crate::contact::Contact;
 use crate::error::BrokerError;
 use crate::findings::{Findings, MissingTopics};
-use crate::forward::Forwarding;
 use crate::group::Groups;
 use crate::memory::Memory;
 use crate::metadata::MetadataHandle;
 use crate::metrics::Metrics;
+pub use crate::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadTerms};
 use crate::partition::registry::Registry;
+pub use crate::partition::route::{Elsewhere, Route};
 use crate::partition::tail::TailCache;
+use crate::peer::forward::Forwarding;
 use crate::session::Session;
 use crate::storage::Storage;
 use crate::tier::BrokerTier;

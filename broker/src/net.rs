@@ -2,7 +2,9 @@
 
 mod accept;
 mod connection;
+mod listeners;
 
 pub(crate) use accept::{Incoming, Places};
 pub(crate) use connection::Connection;
 pub use connection::Cutoff;
+pub use listeners::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};

@@ -11,11 +11,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-pub use everywhere::ReadTerms;
 use futures::future::join_all;
 use headwater_core::metadata::Condition;
-use headwater_log::{LogError, ReadSlice};
-use headwater_record::{LeaderEpoch, Offset, StoredRecord};
+use headwater_log::LogError;
+use headwater_record::Offset;
 pub(super) use open::Openings;
 use tokio::time::{Instant, timeout_at};
 
@@ -25,7 +24,8 @@ use crate::error::BrokerError;
 use crate::findings::Finding;
 use crate::memory::AnswerMemory;
 use crate::net::Cutoff;
-use crate::partition::read::{Bounds, PartitionRef, Position, Resolved};
+use crate::partition::fetch::{FetchEntry, FetchedPartition, Payload};
+use crate::partition::read::{PartitionRef, Resolved};
 use crate::partition::wait::Waiter;
 
 /// Reads many partitions at once.
@@ -42,65 +42,6 @@ pub struct FetchRequest<P = Route> {
     pub records: bool,
     /// Whose connection ends, if the answer takes memory that others wait for and is not taken.
     pub reader: Cutoff,
-}
-
-/// One partition to read.
-#[derive(Clone)]
-pub struct FetchEntry<P = Route> {
-    /// Which.
-    pub partition: P,
-    /// From where.
-    pub position: Position,
-    /// The reader's idea of the leadership.
-    pub leader_epoch: Option<LeaderEpoch>,
-    /// Bound for this partition.
-    pub bytes_max: usize,
-}
-
-/// What one partition gave.
-pub struct FetchedPartition {
-    /// The partition's offsets; of the last attempt, if any could be had.
-    pub bounds: Option<Bounds>,
-    /// Where to read next.
-    pub next_offset: Offset,
-    /// The data.
-    pub result: Result<Payload, BrokerError>,
-}
-
-/// Data in the form that was asked for.
-pub enum Payload {
-    /// Whole batches.
-    Batches(Bytes),
-    /// Opened, from the position asked for.
-    Records(Vec<StoredRecord>),
-}
-
-impl FetchedPartition {
-    fn of(slice: ReadSlice, bounds: Bounds) -> FetchedPartition {
-        FetchedPartition {
-            bounds: Some(bounds),
-            next_offset: slice.next_offset,
-            result: Ok(Payload::Batches(slice.bytes)),
-        }
-    }
-
-    /// Of a partition whose offsets are not known either.
-    pub fn failed(error: BrokerError) -> FetchedPartition {
-        FetchedPartition {
-            bounds: None,
-            next_offset: Offset::ZERO,
-            result: Err(error),
-        }
-    }
-
-    /// The next answer begins here.
-    fn nothing(next_offset: Offset, bounds: Option<Bounds>) -> FetchedPartition {
-        FetchedPartition {
-            bounds,
-            next_offset,
-            result: Ok(Payload::Batches(Bytes::new())),
-        }
-    }
 }
 
 /// One partition of a fetch under way.

@@ -23,7 +23,7 @@ pub use view::{GroupView, Lag, PartitionView};
 use super::Broker;
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
-use crate::forward::GroupQuestion;
+use crate::peer::forward::GroupQuestion;
 
 impl Broker {
     /// Reads a group's name. An empty namespace is the default one.

@@ -1,24 +1,19 @@
 //! Reports on the replicas that this broker holds, as leader or follower.
 
-use std::collections::BTreeMap;
-
 use headwater_log::{ActiveProducer, PartitionKey};
 
 use super::Broker;
-
-/// A broker's data directory.
-pub struct LogDir {
-    /// Its absolute path on that broker.
-    pub path: String,
-    /// The size of its file system.
-    pub total_bytes: u64,
-    /// The free space of its file system.
-    pub free_bytes: u64,
-    /// The bytes of each open replica, without segments that are only in the tier.
-    pub sizes: BTreeMap<PartitionKey, u64>,
-}
+use crate::peer::fan_out::RemoteBrokers;
+use crate::peer::replica_service::{LocalReplicas, LogDir};
 
 impl Broker {
+    pub(crate) fn remote(&self) -> RemoteBrokers<'_> {
+        RemoteBrokers {
+            metadata: &self.metadata,
+            forwarding: self.forwarding.as_deref(),
+        }
+    }
+
     /// This broker's data directory.
     pub(crate) fn log_dir(&self) -> LogDir {
         let space = self.storage.space();
@@ -38,5 +33,16 @@ impl Broker {
     pub(crate) async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>> {
         let handle = self.registry.get(key).filter(|_| self.holds(key))?;
         handle.active_producers().await
+    }
+}
+
+#[tonic::async_trait]
+impl LocalReplicas for Broker {
+    fn log_dir(&self) -> LogDir {
+        Broker::log_dir(self)
+    }
+
+    async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>> {
+        Broker::active_producers(self, key).await
     }
 }

@@ -1,7 +1,5 @@
 //! Where a partition is served.
 
-use std::sync::Arc;
-
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::metadata::Topic;
 use headwater_log::PartitionKey;
@@ -9,65 +7,8 @@ use headwater_log::PartitionKey;
 use super::{Broker, CLIENT_LISTENER};
 use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
-use crate::partition::read::{Bounds, PartitionRef};
-
-/// Where a partition is served.
-#[derive(Clone)]
-pub enum Route {
-    /// By this broker.
-    Here(PartitionRef),
-    /// By another one.
-    At(Elsewhere),
-}
-
-/// A partition that another broker leads.
-#[derive(Clone)]
-pub struct Elsewhere {
-    /// `namespace/name`.
-    pub topic: Arc<str>,
-    /// The partition.
-    pub key: PartitionKey,
-    /// Who leads it.
-    pub leader: BrokerId,
-}
-
-impl Route {
-    /// The partition's topic, `namespace/name`.
-    pub fn topic(&self) -> &Arc<str> {
-        match self {
-            Route::Here(partition) => &partition.topic,
-            Route::At(elsewhere) => &elsewhere.topic,
-        }
-    }
-
-    /// The partition.
-    pub fn key(&self) -> PartitionKey {
-        match self {
-            Route::Here(partition) => partition.handle.key,
-            Route::At(elsewhere) => elsewhere.key,
-        }
-    }
-
-    /// Refuses a reader that means another topic of this name; empty means any.
-    pub fn check_topic(&self, id: &str) -> Result<(), BrokerError> {
-        let present = self.key().topic;
-        if id.is_empty() || id == present.to_string() {
-            return Ok(());
-        }
-        Err(BrokerError::TopicReplaced {
-            topic: self.topic().to_string(),
-            id: present,
-        })
-    }
-
-    /// The partition's offsets, if they are known here.
-    pub fn bounds(&self) -> Option<Bounds> {
-        match self {
-            Route::Here(partition) => partition.bounds().ok(),
-            Route::At(_) => None,
-        }
-    }
-}
+use crate::partition::read::PartitionRef;
+use crate::partition::route::{Elsewhere, Route};
 
 impl Broker {
     /// The way to a partition. One that has no leader is offline.

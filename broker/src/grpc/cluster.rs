@@ -11,12 +11,12 @@ use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_server::ClusterService;
 use tonic::{Request, Response, Status};
 
-use super::fan_out::report_timeout;
 use super::{Service, convert};
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
 use crate::facade::Broker;
 use crate::limits::{MESSAGE_BYTES_MAX, REQUEST_PARTITIONS_MAX};
+use crate::peer::fan_out::report_timeout;
 
 #[tonic::async_trait]
 impl ClusterService for Service {

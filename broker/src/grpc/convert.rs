@@ -4,14 +4,14 @@
 use headwater_core::ids::BrokerId;
 use headwater_core::replica::Acks;
 use headwater_proto::v1;
-use headwater_record::{
-    Compression, Header, LeaderEpoch, Offset, ProducerIdentity, Record, StoredRecord,
-};
+use headwater_record::{Compression, LeaderEpoch, Offset, ProducerIdentity, Record, StoredRecord};
 
 use crate::error::BrokerError;
 use crate::facade::RecordsRequest;
 use crate::limits::{HEADERS_MAX, REQUEST_PARTITIONS_MAX};
 use crate::partition::read::Position;
+pub(super) use crate::rpc::convert::position_to_wire;
+use crate::rpc::convert::stored_record;
 
 /// Ids of brokers for an answer.
 pub(super) fn broker_ids(brokers: &[BrokerId]) -> Vec<i32> {
@@ -83,21 +83,6 @@ pub(super) fn position(position: Option<v1::Position>) -> Result<Position, Broke
     }
 }
 
-/// A position for a client that has to look it up elsewhere.
-pub(super) fn position_to_wire(position: Position) -> v1::Position {
-    use v1::position::Position as Wire;
-    let position = match position {
-        Position::Offset(offset) => Wire::Offset(offset),
-        Position::Timestamp(timestamp_ms) => Wire::TimestampMs(timestamp_ms),
-        Position::Earliest => Wire::Bound(v1::Bound::Earliest.into()),
-        Position::Latest => Wire::Bound(v1::Bound::Latest.into()),
-        Position::Last(count) => Wire::LastN(i64::try_from(count).unwrap_or(i64::MAX)),
-    };
-    v1::Position {
-        position: Some(position),
-    }
-}
-
 pub(super) fn producer(
     producer: Option<v1::Producer>,
     base_sequence: Option<i32>,
@@ -158,22 +143,6 @@ fn record(index: usize, wire: v1::Record) -> Result<(Record, bool), BrokerError>
         ));
     }
     Ok((stored_record(wire).record, has_time))
-}
-
-/// A record that another broker has read. The limits for produced records do not apply: batches can exceed them.
-pub(super) fn stored_record(wire: v1::Record) -> StoredRecord {
-    let headers = wire.headers.into_iter().map(|header| Header {
-        name: header.name,
-        value: header.value,
-    });
-    let record = Record {
-        key: wire.key,
-        value: wire.value,
-        headers: headers.collect(),
-        timestamp_ms: wire.timestamp_ms.unwrap_or_default(),
-    };
-    let offset = Offset::from_i64(wire.offset).unwrap_or_default();
-    StoredRecord { offset, record }
 }
 
 pub(super) fn record_to_wire(stored: StoredRecord, partition: u32) -> v1::Record {

@@ -5,10 +5,9 @@ use std::task::{Context, Poll};
 
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, Stream, stream as streams};
-use headwater_proto::framing::{Check, Receiving, Sending};
+use headwater_proto::framing::{Check, Receiving};
 use headwater_proto::v1::consumer_service_server::ConsumerService as _;
 use headwater_proto::v1::producer_service_server::ProducerService as _;
-use http::header::{CONTENT_TYPE, HeaderValue};
 use prost::Message;
 use tonic::body::Body;
 use tonic::server::NamedService;
@@ -18,6 +17,7 @@ use super::limit::Origin;
 use super::{Service, consume, elements, status, stream};
 use crate::limits::{READ_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX};
 use crate::memory::Held;
+use crate::rpc::answer;
 
 /// Stands before a generated server, and leaves all other calls to it.
 #[derive(Clone)]
@@ -107,22 +107,4 @@ async fn only_message<M: Message + Default>(
 
 fn only_answer<M>(response: Response<M>) -> Response<impl Stream<Item = Result<M, Status>>> {
     response.map(|message| streams::iter([Ok(message)]))
-}
-
-/// What a call answers, with batches that are not copied.
-pub(crate) fn answer<S, M>(response: Result<Response<S>, Status>) -> http::Response<Body>
-where
-    S: Stream<Item = Result<M, Status>> + Send + Unpin + 'static,
-    M: Message,
-{
-    let (metadata, messages, extensions) = match response {
-        Ok(response) => response.into_parts(),
-        Err(status) => return status.into_http(),
-    };
-    let mut answer = http::Response::new(Body::new(Sending::answer(messages)));
-    *answer.headers_mut() = metadata.into_headers();
-    let grpc = HeaderValue::from_static("application/grpc");
-    answer.headers_mut().insert(CONTENT_TYPE, grpc);
-    *answer.extensions_mut() = extensions;
-    answer
 }

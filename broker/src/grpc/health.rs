@@ -9,11 +9,11 @@ use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 
 use super::Service;
-use super::fan_out::Responses;
 use crate::auth::Principal;
 use crate::error::BrokerError;
 use crate::findings::{Finding, FindingReason as Reason, Severity};
 use crate::limits::REPORT_BYTES_MAX;
+use crate::peer::fan_out::Responses;
 
 /// Every broker derives these from its metadata, so a report takes them from one broker that is in the quorum.
 const FROM_METADATA: [Reason; 6] = [
@@ -33,7 +33,7 @@ impl Service {
     ) -> Result<v1::GetHealthResponse, BrokerError> {
         let own = self.broker.health(principal)?;
         let own = response(own.into_iter().map(to_wire).collect(), Vec::new());
-        let others = self.other_brokers();
+        let others = self.broker.remote().other_brokers();
         // The operator asks each broker itself.
         if principal.is_direct() || *principal == Principal::operator() || others.is_empty() {
             return Ok(own);
@@ -44,7 +44,11 @@ impl Service {
             client.get_health(request).await
         };
         let request = v1::GetHealthRequest {};
-        let mut responses = self.fan_out(others, timeout, request, call).await;
+        let mut responses = self
+            .broker
+            .remote()
+            .fan_out(others, timeout, request, call)
+            .await;
         let id = self.broker.identity.broker_id;
         responses.answered.insert(0, (id, own));
         let image = self.broker.image();

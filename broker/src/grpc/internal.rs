@@ -27,13 +27,9 @@ use tonic::{Request, Response, Status};
 use tower::{Service as _, service_fn};
 use uuid::Uuid;
 
+use super::Service;
 use super::direct::Direct;
-use super::forwarded::ForwardServer;
-use super::origin::Origin;
-use super::peer::Peer;
-use super::quorum::Quorum;
 use super::status::refused;
-use super::{Service, Uncopied};
 use crate::auth::Principal;
 use crate::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
 use crate::facade::Broker;
@@ -43,8 +39,15 @@ use crate::limits::{
 };
 use crate::metadata::MetadataHandle;
 use crate::net::{Incoming, Places};
-use crate::peers::{Peers, Traffic};
-use crate::replication::{Leaders, MoveThrottle};
+use crate::peer::finding_service::FindingServer;
+use crate::peer::forward::ForwardServer;
+use crate::peer::origin::Origin;
+use crate::peer::peer_service::Peer;
+use crate::peer::quorum_service::Quorum;
+use crate::peer::replica_service::ReplicaServer;
+use crate::peer::replication::{Leaders, MoveThrottle};
+use crate::peer::{Peers, Traffic};
+use crate::rpc::Uncopied;
 use crate::secret::Secret;
 use crate::standing::{Admission, Member, Standing, Station};
 
@@ -171,6 +174,8 @@ fn services_of(broker: Arc<Broker>, unserved: watch::Receiver<bool>) -> Routes {
         broker: broker.clone(),
         unserved,
     };
+    let findings = FindingServer(broker.findings.clone());
+    let replicas = ReplicaServer(broker.clone());
     let service = Service { broker };
     let reads = Direct {
         service: service.clone(),
@@ -179,8 +184,8 @@ fn services_of(broker: Arc<Broker>, unserved: watch::Receiver<bool>) -> Routes {
     Routes::new(TopicServiceServer::new(service.clone()))
         .add_service(reads)
         .add_service(TierServiceServer::new(service.clone()))
-        .add_service(FindingServiceServer::new(service.clone()))
-        .add_service(ReplicaServiceServer::new(service.clone()))
+        .add_service(FindingServiceServer::new(findings))
+        .add_service(ReplicaServiceServer::new(replicas))
         .add_service(MemberServiceServer::new(service.clone()))
         .add_service(Uncopied(forwarded))
         .add_service(Uncopied(Arc::new(leaders)))

@@ -1,6 +1,5 @@
-//! The API: one file per service, thin; `status.rs` is the only place that maps errors.
+//! The API: one file per service, thin; `rpc/status.rs` is the only place that maps errors.
 
-mod calls;
 mod cluster;
 mod consume;
 mod consumer;
@@ -8,10 +7,7 @@ mod convert;
 mod cursors;
 mod direct;
 mod elements;
-mod fan_out;
 mod fetched;
-mod findings;
-mod forwarded;
 mod group;
 mod health;
 pub(crate) mod internal;
@@ -19,30 +15,22 @@ mod limit;
 mod members;
 mod offsets;
 mod operate;
-mod origin;
-mod peer;
 mod producer;
-mod quorum;
 mod quorum_status;
-mod replicas;
 pub(crate) mod server;
-mod status;
 mod stream;
 mod subscribe;
 mod tier;
 mod tier_status;
 mod topic;
-mod uncopied;
 
 use std::sync::Arc;
 
-pub(crate) use direct::answer;
 pub(crate) use quorum_status::QuorumView;
-pub(crate) use status::refused;
-pub(crate) use uncopied::{Calls, Uncopied};
 
 use crate::auth::Principal;
 use crate::facade::Broker;
+use crate::rpc::status;
 
 /// The header of clients that go to other brokers themselves: what this one cannot do is not handed on for them, but
 /// refused with the address of the broker that can.

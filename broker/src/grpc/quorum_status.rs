@@ -10,10 +10,10 @@ use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 
 use super::Service;
-use super::fan_out::Responses;
 use crate::auth::Principal;
 use crate::facade::Broker;
 use crate::limits::REPORT_TIMEOUT;
+use crate::peer::fan_out::Responses;
 
 /// The quorum as its leader sees it, or else the best informed broker.
 pub(crate) struct QuorumView {
@@ -67,8 +67,15 @@ impl Service {
         let call = |channel, request| async move {
             ClusterServiceClient::new(channel).get_quorum(request).await
         };
-        let (others, request) = (self.other_brokers(), v1::GetQuorumRequest {});
-        let responses = self.fan_out(others, timeout, request, call).await;
+        let (others, request) = (
+            self.broker.remote().other_brokers(),
+            v1::GetQuorumRequest {},
+        );
+        let responses = self
+            .broker
+            .remote()
+            .fan_out(others, timeout, request, call)
+            .await;
         best_view(self.own_quorum_view(), responses)
     }
 

@@ -15,10 +15,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::Service;
-use super::fan_out::report_timeout;
 use crate::auth::Principal;
 use crate::facade::{Verified, VerifyEvent};
 use crate::limits::REPORT_TIMEOUT;
+use crate::peer::fan_out::report_timeout;
 
 /// How often a check says how far it is.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
@@ -85,7 +85,11 @@ impl TierService for Service {
             }
             let last = match check.await {
                 Ok(Ok(verified)) => {
-                    service.resolve_everywhere(&verified.intact).await;
+                    service
+                        .broker
+                        .remote()
+                        .resolve_everywhere(&service.broker.findings, &verified.intact)
+                        .await;
                     Ok(response(answer.summary(&verified)))
                 }
                 Ok(Err(error)) => Err(Status::from(error)),
@@ -106,7 +110,7 @@ impl Service {
         principal: &Principal,
         topics: &[String],
     ) -> HashMap<(String, i32), i64> {
-        if self.other_brokers().is_empty() {
+        if self.broker.remote().other_brokers().is_empty() {
             return HashMap::new();
         }
         let status = self.tier_status(principal, topics, REPORT_TIMEOUT).await;

@@ -37,7 +37,12 @@ impl Service {
             let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
             client.get_tier_status(request).await
         };
-        let others = self.fan_out(self.other_brokers(), timeout, request, call);
+        let others = self.broker.remote().fan_out(
+            self.broker.remote().other_brokers(),
+            timeout,
+            request,
+            call,
+        );
         let (own, mut responses) = tokio::join!(own, others);
         let id = self.broker.identity.broker_id;
         responses.answered.insert(0, (id, own?));

@@ -12,12 +12,12 @@ use headwater_record::Offset;
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use tonic::{Request, Response, Status};
 
-use super::fan_out::report_timeout;
 use super::{Service, convert, status};
 use crate::auth::Action;
 use crate::error::BrokerError;
 use crate::facade::{Broker, TopicChange, TopicPlan};
 use crate::limits::{LIST_PAGE_SIZE_MAX, REPORT_BYTES_MAX};
+use crate::peer::fan_out::report_timeout;
 
 impl Service {
     /// Fills in the partitions that other brokers lead. Returns the leaders that did not answer.
@@ -38,7 +38,11 @@ impl Service {
             let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
             client.list_partitions(request).await
         };
-        let responses = self.fan_out(others, timeout, request, call).await;
+        let responses = self
+            .broker
+            .remote()
+            .fan_out(others, timeout, request, call)
+            .await;
         for (broker, response) in responses.answered {
             for theirs in response.partitions {
                 let index = usize::try_from(theirs.partition).unwrap_or(usize::MAX);

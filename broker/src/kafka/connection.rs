@@ -28,8 +28,7 @@ use crate::limits::{
     KAFKA_ANSWERS_WAITING_MAX, KAFKA_FREE_BYTES, KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX,
     KAFKA_STALL_MAX, REQUEST_BYTES_MAX,
 };
-use crate::net::Connection;
-use crate::peers::KAFKA_LISTENER;
+use crate::net::{Connection, KAFKA_LISTENER};
 
 /// Why a connection ends before its client wants it to.
 #[derive(Debug, thiserror::Error)]

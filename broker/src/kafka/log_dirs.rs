@@ -13,7 +13,7 @@ use headwater_kafka::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse}
 use super::error::told;
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
-use crate::facade::LogDir;
+use crate::peer::replica_service::LogDir;
 
 /// The requested partitions by topic; `None` means all.
 type Selection = Option<BTreeMap<String, BTreeSet<i32>>>;
@@ -33,7 +33,7 @@ pub(super) async fn describe(
     let selection = request.topics.map(by_topic);
     let mut results = Vec::new();
     if caller.sees_one() {
-        for (id, dir) in broker.all_log_dirs().await {
+        for (id, dir) in broker.remote().all_log_dirs(broker.log_dir()).await {
             let mut result = match dir {
                 Some(dir) => described(caller, &dir, &selection),
                 None => DescribeLogDirsResult {

@@ -24,7 +24,7 @@ use super::{Caller, distinct, names};
 use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 use crate::facade::TopicPlan;
-use crate::peers::KAFKA_LISTENER;
+use crate::net::KAFKA_LISTENER;
 
 /// The number of the one broker that clients know who reach the cluster by one address. The same from each real broker, so
 /// that nothing changes when a connection leads to another one.

@@ -58,7 +58,7 @@ async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProdu
     let leader = broker.image().partition(key).and_then(|it| it.leader);
     let remote = leader.filter(|id| caller.sees_one() && *id != broker.identity.broker_id);
     let producers = match remote {
-        Some(leader) => broker.remote_producers(leader, key).await,
+        Some(leader) => broker.remote().remote_producers(leader, key).await,
         None => broker.active_producers(key).await,
     };
     producers.ok_or((ErrorCode::NotLeaderOrFollower.into(), None))

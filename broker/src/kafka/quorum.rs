@@ -13,7 +13,7 @@ use super::error::told;
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
 use crate::grpc::QuorumView;
-use crate::peers::INTERNAL_LISTENER;
+use crate::net::INTERNAL_LISTENER;
 
 /// Kafka sends an empty message here, not null.
 const NO_MESSAGE: Option<Str> = Some(Str::from_static(""));

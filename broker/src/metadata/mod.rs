@@ -5,8 +5,8 @@
 mod changes;
 mod driver;
 mod failure;
+mod link;
 mod member;
-mod post;
 mod reconcile;
 mod underway;
 
@@ -32,12 +32,14 @@ use tokio::sync::{Mutex, mpsc, oneshot, watch};
 
 use self::driver::{Backend, Driver, Founding};
 use self::failure::{Failure, StopsOnPanic};
+pub(crate) use self::link::{QuorumLink, StartTransport};
+pub(crate) use self::member::Parcel;
 use self::member::{FromOthers, Member, MemberParts};
-use self::post::Post;
+pub(crate) use self::underway::Forwarded;
 use crate::clock::{Clock, wall_ms};
 use crate::error::BrokerError;
 use crate::limits::CATCH_UP_TIMEOUT;
-use crate::peers::{INTERNAL_LISTENER, Peers};
+use crate::net::INTERNAL_LISTENER;
 use crate::session::Session;
 use crate::storage::Storage;
 
@@ -94,10 +96,7 @@ pub(crate) enum Decider {
 pub(crate) struct Membership {
     /// How the broker has registered.
     pub(crate) registration: RegisterBroker,
-    /// Where the others are.
-    pub(crate) peers: Arc<Peers>,
-    /// Where others reach this one, `host:port`.
-    pub(crate) address: String,
+    pub(crate) start_transport: StartTransport,
     /// The data directory.
     pub(crate) disk: Arc<dyn Disk>,
 }
@@ -185,14 +184,12 @@ impl MetadataHandle {
         };
         let failure = Arc::new(Failure::default());
         let founding = membership.map(|membership| {
-            let post = Post {
-                peers: membership.peers,
+            let link = QuorumLink {
                 image: image.clone(),
                 own,
-                address: membership.address,
                 proposals: proposals.downgrade(),
             };
-            tokio::spawn(post.run(parcels));
+            (membership.start_transport)(link, parcels);
             Founding {
                 disk: membership.disk,
                 own: membership.registration,

@@ -13,7 +13,7 @@ use crate::limits::{QUORUM_DECISIONS_KEPT, QUORUM_WAIT};
 
 /// What became of a command that another broker was to put into the log.
 #[derive(Debug)]
-pub(super) enum Forwarded {
+pub(crate) enum Forwarded {
     /// It stands there.
     Placed(Position),
     /// It does not, and never will.

@@ -1,11 +1,13 @@
 //! Partitions on this broker: who holds them, and the threads that drive them.
 
+pub mod fetch;
 pub mod handle;
 pub mod message;
 pub mod read;
 pub mod registry;
 pub mod reply;
 mod round;
+pub mod route;
 pub mod shard;
 pub mod shown;
 pub mod syncer;

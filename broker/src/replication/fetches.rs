@@ -36,21 +36,21 @@ impl Fetches {
     }
 
     /// All brokers that were followed so far.
-    pub(super) fn leaders(&self) -> Vec<(BrokerId, Arc<Lane>)> {
+    pub(crate) fn leaders(&self) -> Vec<(BrokerId, Arc<Lane>)> {
         let leaders = self.leaders.lock();
         let all = leaders.iter();
         all.map(|(leader, lane)| (*leader, lane.clone())).collect()
     }
 
     /// Tells when another one is followed.
-    pub(super) fn watch_leaders(&self) -> watch::Receiver<()> {
+    pub(crate) fn watch_leaders(&self) -> watch::Receiver<()> {
         self.added.subscribe()
     }
 }
 
 /// What one leader's broker has to be told.
 #[derive(Default)]
-pub(super) struct Lane {
+pub(crate) struct Lane {
     state: Mutex<State>,
     news: Notify,
 }
@@ -74,11 +74,11 @@ struct Wanted {
 
 /// What is to be said of a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Said {
-    pub(super) key: PartitionKey,
-    pub(super) fetch: Fetch,
+pub(crate) struct Said {
+    pub(crate) key: PartitionKey,
+    pub(crate) fetch: Fetch,
     /// It needs records, and does not only say how far it has stored what it has.
-    pub(super) asks: bool,
+    pub(crate) asks: bool,
 }
 
 impl Lane {
@@ -101,7 +101,7 @@ impl Lane {
     }
 
     /// A new stream knows nothing: everything has to be said again.
-    pub(super) fn begin(&self) {
+    pub(crate) fn begin(&self) {
         let mut state = self.state.lock();
         let state = &mut *state;
         state.answered.clear();
@@ -113,14 +113,14 @@ impl Lane {
     }
 
     /// Waits until a partition is followed.
-    pub(super) async fn is_wanted(&self) {
+    pub(crate) async fn is_wanted(&self) {
         while self.state.lock().partitions.is_empty() {
             self.news.notified().await;
         }
     }
 
     /// What the leader does not know yet, of at most so many partitions and of at least one.
-    pub(super) async fn news(&self, partitions_max: usize) -> Vec<Said> {
+    pub(crate) async fn news(&self, partitions_max: usize) -> Vec<Said> {
         loop {
             let news = self.state.lock().take(partitions_max);
             if !news.is_empty() {
@@ -131,7 +131,7 @@ impl Lane {
     }
 
     /// The leader has answered what it was asked last. Whether anybody here still follows it there.
-    pub(super) fn answered(&self, key: PartitionKey) -> bool {
+    pub(crate) fn answered(&self, key: PartitionKey) -> bool {
         let mut state = self.state.lock();
         let is_wanted = state.partitions.contains_key(&key);
         if is_wanted {
@@ -141,7 +141,7 @@ impl Lane {
     }
 
     /// Asks again for those that were answered so long ago and need the same still: their replica could not take what came.
-    pub(super) fn ask_again(&self, after: Duration) {
+    pub(crate) fn ask_again(&self, after: Duration) {
         let mut state = self.state.lock();
         let state = &mut *state;
         let (partitions, unsaid) = (&mut state.partitions, &mut state.unsaid);

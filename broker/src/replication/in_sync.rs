@@ -44,7 +44,7 @@ impl InSyncProposals {
     }
 
     /// Waits for something to propose.
-    pub(super) async fn next(&self, broker: BrokerId) -> ChangeInSync {
+    pub(crate) async fn next(&self, broker: BrokerId) -> ChangeInSync {
         loop {
             let changes = self.take();
             if !changes.is_empty() {

@@ -8,7 +8,7 @@ use headwater_proto::internal::v1::peer_service_client::PeerServiceClient;
 
 use crate::facade::Broker;
 use crate::limits::{RETIREMENT_CHECK_INTERVAL, RETIREMENT_CHECK_TIMEOUT};
-use crate::peers::Peers;
+use crate::peer::Peers;
 
 /// Polls fenced brokers, because the survivor of a recovery is silent in the old quorum.
 pub(super) async fn stop_if_abandoned(broker: &Broker, peers: &Peers) {

@@ -13,7 +13,7 @@ use crate::config::Settings;
 use crate::error::BrokerError;
 use crate::facade::Broker;
 use crate::limits::{JOIN_RETRY, JOIN_TIMEOUT};
-use crate::peers::Peers;
+use crate::peer::Peers;
 
 /// Sets the defaults of a single broker, before retention first runs. Below feature level 3 the metadata keeps none.
 pub(super) fn set_if_alone(settings: &Settings, metadata: &mut Metadata) -> anyhow::Result<()> {

@@ -20,7 +20,8 @@ use crate::config::Settings;
 use crate::error::BrokerError;
 use crate::findings::{Finding, FindingReason, Findings};
 use crate::metadata::{Decider, Membership, MetadataHandle, Undone};
-use crate::peers::{INTERNAL_LISTENER, Listeners, Peers};
+use crate::net::{INTERNAL_LISTENER, Listeners};
+use crate::peer::{Peers, quorum_transport};
 use crate::session::Session;
 
 /// What a broker tells others of itself, and the way to them.
@@ -42,8 +43,10 @@ impl Ways {
     ) -> Option<Membership> {
         Some(Membership {
             registration: registration.clone(),
-            peers: self.peers.clone()?,
-            address: self.listeners.get(INTERNAL_LISTENER)?.clone(),
+            start_transport: quorum_transport::starter(
+                self.peers.clone()?,
+                self.listeners.get(INTERNAL_LISTENER)?.clone(),
+            ),
             disk: disk.clone(),
         })
     }
@@ -140,10 +143,9 @@ pub(super) fn open(
     identity.begin_incarnation(incarnation, wall_ms())?;
     let registration = registration(settings, identity, &ways.listeners);
     let membership = ways.membership(&registration, disk);
-    let membership = membership.context(
+    let (membership, peers) = membership.zip(ways.peers.clone()).context(
         "the data directory belongs to a cluster of several brokers: set internal.secret_file",
     )?;
-    let peers = membership.peers.clone();
     let (metadata, undone) = MetadataHandle::start(
         Decider::Quorum(Box::new(quorum)),
         Some(membership),

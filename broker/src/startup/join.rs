@@ -20,7 +20,8 @@ use crate::clock::wall_ms;
 use crate::config::Settings;
 use crate::limits::{JOIN_RETRY, JOIN_TIMEOUT};
 use crate::metadata::MetadataHandle;
-use crate::peers::{INTERNAL_LISTENER, Listeners, Peers};
+use crate::net::{INTERNAL_LISTENER, Listeners};
+use crate::peer::Peers;
 
 /// Registers with the cluster, by whichever of its members answers first. Waits for one.
 pub(super) async fn join(

@@ -9,7 +9,7 @@ use super::running::Addresses;
 use crate::config::{KafkaListen, Settings};
 use crate::facade::CLIENT_LISTENER;
 use crate::limits::ACCEPT_BACKLOG;
-use crate::peers::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};
+use crate::net::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};
 
 pub(super) fn listen(name: &str, address: SocketAddr) -> anyhow::Result<(TcpListener, SocketAddr)> {
     let bind = || {

@@ -12,8 +12,8 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use crate::facade::Broker;
 use crate::limits::{MONITOR_INTERVAL, PROBE_TIMEOUT};
 use crate::partition::message::Message;
-use crate::peers::Peers;
-use crate::replication::probe;
+use crate::peer::Peers;
+use crate::peer::replication::probe;
 
 /// Runs for as long as it is polled.
 pub(super) async fn run(broker: Arc<Broker>, peers: Arc<Peers>) {

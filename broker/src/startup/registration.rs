@@ -4,7 +4,7 @@ use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{FEATURE_LEVEL, Identity, RegisterBroker};
 
 use crate::config::Settings;
-use crate::peers::Listeners;
+use crate::net::Listeners;
 
 /// Where a data directory belongs.
 #[derive(Clone, Copy)]

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use super::data::Replication;
 use crate::facade::Broker;
-use crate::peers::{Peers, Traffic};
-use crate::replication::{Followers, log_ends};
+use crate::peer::replication::Followers;
+use crate::peer::{Peers, Traffic};
+use crate::replication::log_ends;
 
 /// Goes on until `stopped`. Without a way to other brokers there is nobody to follow.
 pub(super) async fn run(

@@ -1,4 +1,4 @@
-//! Followers ask, leaders answer: as `broker/src/replication` has it, with a message for each partition.
+//! Followers ask, leaders answer: as `broker/src/peer/replication` has it, with a message for each partition.
 
 use std::collections::BTreeMap;
 

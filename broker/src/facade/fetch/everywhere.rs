@@ -13,19 +13,8 @@ use super::fill::Fill;
 use super::{FetchEntry, FetchRequest, FetchedPartition, Payload};
 use crate::memory::AnswerMemory;
 use crate::net::Cutoff;
+use crate::partition::fetch::ReadTerms;
 use crate::partition::read::{PartitionRef, Position};
-
-/// How the partitions of one leader are read.
-pub struct ReadTerms {
-    /// Wait until there are this many bytes.
-    pub bytes_min: usize,
-    /// Answer with at most this many, but at least one batch.
-    pub bytes_max: usize,
-    /// Wait no longer than this.
-    pub wait: Duration,
-    /// Open the batches.
-    pub records: bool,
-}
 
 /// Entries of one leader, with their places in the answer.
 type Part = Vec<(usize, FetchEntry)>;

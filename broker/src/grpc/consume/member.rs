@@ -22,9 +22,9 @@ use super::news::News;
 use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
 use crate::facade::Broker;
-use crate::forward::LOOK_INTERVAL;
 use crate::group::Attendance;
 use crate::partition::read::Position;
+use crate::peer::forward::LOOK_INTERVAL;
 
 /// A member whose connection is here.
 pub(super) struct Member {

@@ -11,8 +11,8 @@ use headwater_log::sim::{SimDisk, Survival};
 use tokio::sync::watch;
 
 use super::*;
+use crate::net::Listeners;
 use crate::partition::handle::PartitionHandle;
-use crate::peers::Listeners;
 
 const TOPIC: TopicId = TopicId(Uuid::from_u128(3));
 const ROOMY: u64 = 1 << 30;

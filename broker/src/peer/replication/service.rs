@@ -13,13 +13,13 @@ use tokio_util::task::AbortOnDropHandle;
 use tonic::body::Body;
 use tonic::{Response, Status};
 
-use super::fetches::Said;
 use super::leaders::Leaders;
 use super::session::Session;
 use super::wire;
-use crate::grpc::{Calls, answer, refused};
 use crate::limits::{REPLICATION_REQUEST_BYTES_MAX, REPLICATION_REQUESTS_WAITING_MAX};
 use crate::partition::message::Message;
+use crate::replication::fetches::Said;
+use crate::rpc::{Calls, answer, refused};
 
 /// The one call.
 pub(super) const REPLICATE: &str = "/headwater.internal.v1.ReplicationService/Replicate";

@@ -7,28 +7,30 @@ use headwater_proto::internal::v1::finding_service_client::FindingServiceClient;
 use headwater_proto::internal::v1::finding_service_server::FindingService;
 use tonic::{Request, Response, Status};
 
-use super::Service;
-use crate::findings::FindingReason;
+use super::fan_out::RemoteBrokers;
+use crate::findings::{FindingReason, Findings};
 use crate::limits::REPORT_TIMEOUT;
 
+pub(crate) struct FindingServer(pub(crate) Findings);
+
 #[tonic::async_trait]
-impl FindingService for Service {
+impl FindingService for FindingServer {
     async fn resolve_lost_objects(
         &self,
         request: Request<v1::ResolveLostObjectsRequest>,
     ) -> Result<Response<v1::ResolveLostObjectsResponse>, Status> {
-        self.resolve_here(&request.into_inner().partitions);
+        resolve_here(&self.0, &request.into_inner().partitions);
         Ok(Response::new(v1::ResolveLostObjectsResponse {}))
     }
 }
 
-impl Service {
+impl RemoteBrokers<'_> {
     /// Resolves `TIER_OBJECT_LOST` for these partitions. A broker that does not answer keeps it until the next verification.
-    pub(super) async fn resolve_everywhere(&self, partitions: &[String]) {
+    pub(crate) async fn resolve_everywhere(self, findings: &Findings, partitions: &[String]) {
         if partitions.is_empty() {
             return;
         }
-        self.resolve_here(partitions);
+        resolve_here(findings, partitions);
         let request = v1::ResolveLostObjectsRequest {
             partitions: partitions.to_vec(),
         };
@@ -39,11 +41,11 @@ impl Service {
         self.fan_out(self.other_brokers(), REPORT_TIMEOUT, request, call)
             .await;
     }
+}
 
-    fn resolve_here(&self, partitions: &[String]) {
-        let intact: HashSet<_> = partitions.iter().collect();
-        self.broker.findings.resolve(|finding| {
-            finding.reason == FindingReason::TierObjectLost && intact.contains(&finding.subject)
-        });
-    }
+fn resolve_here(findings: &Findings, partitions: &[String]) {
+    let intact: HashSet<_> = partitions.iter().collect();
+    findings.resolve(|finding| {
+        finding.reason == FindingReason::TierObjectLost && intact.contains(&finding.subject)
+    });
 }

@@ -16,7 +16,6 @@ use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 use tonic::Status;
 
-use super::fetches::Said;
 use super::leaders::Leaders;
 use super::throttle::MoveThrottle;
 use super::wire;
@@ -27,6 +26,7 @@ use crate::limits::{
 use crate::partition::handle::PartitionHandle;
 use crate::partition::shown::Published;
 use crate::partition::wait::Waiter;
+use crate::replication::fetches::Said;
 
 /// The answers to one follower's broker.
 pub(super) struct Session {

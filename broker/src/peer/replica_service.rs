@@ -1,5 +1,6 @@
 //! `ReplicaService`, and its callers.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
@@ -10,17 +11,38 @@ use headwater_proto::internal::v1::replica_service_server::ReplicaService;
 use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
-use super::Service;
-use crate::facade::{Broker, LogDir};
+use super::fan_out::RemoteBrokers;
 use crate::limits::{REPORT_BYTES_MAX, REPORT_TIMEOUT};
 
+/// A broker's data directory.
+pub struct LogDir {
+    /// Its absolute path on that broker.
+    pub path: String,
+    /// The size of its file system.
+    pub total_bytes: u64,
+    /// The free space of its file system.
+    pub free_bytes: u64,
+    /// The bytes of each open replica, without segments that are only in the tier.
+    pub sizes: BTreeMap<PartitionKey, u64>,
+}
+
 #[tonic::async_trait]
-impl ReplicaService for Service {
+pub(crate) trait LocalReplicas: Send + Sync {
+    fn log_dir(&self) -> LogDir;
+
+    /// `None` if this broker has no open replica of the partition.
+    async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>>;
+}
+
+pub(crate) struct ReplicaServer(pub(crate) Arc<dyn LocalReplicas>);
+
+#[tonic::async_trait]
+impl ReplicaService for ReplicaServer {
     async fn describe_log_dir(
         &self,
         _: Request<v1::DescribeLogDirRequest>,
     ) -> Result<Response<v1::DescribeLogDirResponse>, Status> {
-        let dir = self.broker.log_dir();
+        let dir = self.0.log_dir();
         let size = |(key, size_bytes)| v1::ReplicaSize {
             key: Some(key_to_wire(key)),
             size_bytes,
@@ -39,7 +61,7 @@ impl ReplicaService for Service {
     ) -> Result<Response<v1::ListProducersResponse>, Status> {
         let key = key(request.into_inner().key);
         let key = key.ok_or_else(|| Status::invalid_argument("key: a topic id has 16 bytes"))?;
-        let producers = self.broker.active_producers(key).await;
+        let producers = self.0.active_producers(key).await;
         let producers = producers.ok_or_else(|| Status::not_found("the replica is not open"))?;
         let to_wire = |producer: ActiveProducer| v1::ActiveProducer {
             id: producer.id,
@@ -52,20 +74,17 @@ impl ReplicaService for Service {
     }
 }
 
-impl Broker {
+impl RemoteBrokers<'_> {
     /// The data directory of every broker, by id; `None` for one that does not respond.
-    pub(crate) async fn all_log_dirs(self: &Arc<Self>) -> Vec<(BrokerId, Option<LogDir>)> {
-        let service = Service {
-            broker: self.clone(),
-        };
+    pub(crate) async fn all_log_dirs(self, local: LogDir) -> Vec<(BrokerId, Option<LogDir>)> {
         let call = |channel, request| async move {
             let client = ReplicaServiceClient::new(channel);
             let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
             client.describe_log_dir(request).await
         };
-        let (others, request) = (service.other_brokers(), v1::DescribeLogDirRequest {});
-        let responses = service.fan_out(others, REPORT_TIMEOUT, request, call).await;
-        let mut dirs = vec![(self.identity.broker_id, Some(self.log_dir()))];
+        let (others, request) = (self.other_brokers(), v1::DescribeLogDirRequest {});
+        let responses = self.fan_out(others, REPORT_TIMEOUT, request, call).await;
+        let mut dirs = vec![(self.metadata.own(), Some(local))];
         for (id, response) in responses.answered {
             let size = |replica: v1::ReplicaSize| Some((key(replica.key)?, replica.size_bytes));
             let dir = LogDir {
@@ -84,13 +103,10 @@ impl Broker {
 
     /// The producers that another broker's replica knows; `None` if it does not respond with them.
     pub(crate) async fn remote_producers(
-        self: &Arc<Self>,
+        self,
         broker: BrokerId,
         key: PartitionKey,
     ) -> Option<Vec<ActiveProducer>> {
-        let service = Service {
-            broker: self.clone(),
-        };
         let call = |channel, request| async move {
             let client = ReplicaServiceClient::new(channel);
             let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
@@ -98,7 +114,7 @@ impl Broker {
         };
         let key = Some(key_to_wire(key));
         let request = v1::ListProducersRequest { key };
-        let responses = service.fan_out([broker], REPORT_TIMEOUT, request, call);
+        let responses = self.fan_out([broker], REPORT_TIMEOUT, request, call);
         let (_, response) = responses.await.answered.pop()?;
         let read = |producer: v1::ActiveProducer| ActiveProducer {
             id: producer.id,

@@ -13,19 +13,19 @@ use tokio::sync::watch;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::origin::Origin;
-use super::status::{refused, status};
 use crate::limits::FOREIGN_WARNING_INTERVAL;
 use crate::metadata::MetadataHandle;
-use crate::peers::Peers;
+use crate::peer::Peers;
+use crate::rpc::status::{refused, status};
 
 /// Answers other brokers as soon as there is metadata.
-pub(super) struct Quorum {
-    pub(super) metadata: watch::Receiver<Option<MetadataHandle>>,
-    pub(super) peers: Arc<Peers>,
+pub(crate) struct Quorum {
+    pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
+    pub(crate) peers: Arc<Peers>,
     /// Turns true when the broker stops.
-    pub(super) unserved: watch::Receiver<bool>,
+    pub(crate) unserved: watch::Receiver<bool>,
     /// Time of the last warning about a broker of another cluster.
-    pub(super) warned_at: Mutex<Option<Instant>>,
+    pub(crate) warned_at: Mutex<Option<Instant>>,
 }
 
 impl Quorum {

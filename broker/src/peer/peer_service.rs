@@ -10,13 +10,13 @@ use headwater_proto::internal::v1::peer_service_server::PeerService;
 use tokio::sync::watch;
 use tonic::{Request, Response, Status};
 
-use super::status::{refused, status};
 use crate::config::Settings;
 use crate::metadata::MetadataHandle;
+use crate::rpc::status::{refused, status};
 
-pub(super) struct Peer {
-    pub(super) settings: Arc<Settings>,
-    pub(super) metadata: watch::Receiver<Option<MetadataHandle>>,
+pub(crate) struct Peer {
+    pub(crate) settings: Arc<Settings>,
+    pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
 }
 
 impl Peer {

@@ -10,12 +10,13 @@ use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use headwater_record::{LeaderEpoch, Offset};
 use tonic::{Request, Status};
 
-use super::convert;
+use super::Forwarding;
 use crate::error::BrokerError;
-use crate::facade::{Elsewhere, FetchEntry, FetchedPartition, Payload, ReadTerms};
-use crate::forward::Forwarding;
 use crate::limits::FORWARD_TIMEOUT;
+use crate::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadTerms};
 use crate::partition::read::{Bounds, Position, Resolved};
+use crate::partition::route::Elsewhere;
+use crate::rpc::convert;
 
 impl Forwarding {
     /// Reads partitions that a broker leads.
@@ -148,7 +149,7 @@ impl Forwarding {
     async fn topics<T, F: Future<Output = Result<T, Status>>>(
         &self,
         leader: BrokerId,
-        ask: impl FnOnce(TopicServiceClient<crate::peers::PeerChannel>) -> F,
+        ask: impl FnOnce(TopicServiceClient<crate::peer::PeerChannel>) -> F,
     ) -> Option<T> {
         let asked = async { ask(TopicServiceClient::new(self.channel(leader)?)).await };
         let answer = asked.await;

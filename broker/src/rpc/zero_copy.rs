@@ -3,10 +3,14 @@
 use std::convert::Infallible;
 use std::task::{Context, Poll};
 
-use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use futures::{FutureExt as _, Stream};
+use headwater_proto::framing::Sending;
+use http::header::{CONTENT_TYPE, HeaderValue};
+use prost::Message;
 use tonic::body::Body;
 use tonic::server::NamedService;
+use tonic::{Response, Status};
 
 /// What a service answers.
 pub(crate) trait Calls: Clone + Send + 'static {
@@ -40,4 +44,22 @@ impl<C: Calls> tower::Service<http::Request<Body>> for Uncopied<C> {
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         self.0.clone().answer(request).map(Ok).boxed()
     }
+}
+
+/// What a call answers, with batches that are not copied.
+pub(crate) fn answer<S, M>(response: Result<Response<S>, Status>) -> http::Response<Body>
+where
+    S: Stream<Item = Result<M, Status>> + Send + Unpin + 'static,
+    M: Message,
+{
+    let (metadata, messages, extensions) = match response {
+        Ok(response) => response.into_parts(),
+        Err(status) => return status.into_http(),
+    };
+    let mut answer = http::Response::new(Body::new(Sending::answer(messages)));
+    *answer.headers_mut() = metadata.into_headers();
+    let grpc = HeaderValue::from_static("application/grpc");
+    answer.headers_mut().insert(CONTENT_TYPE, grpc);
+    *answer.extensions_mut() = extensions;
+    answer
 }

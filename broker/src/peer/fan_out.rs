@@ -9,34 +9,43 @@ use headwater_core::ids::BrokerId;
 use headwater_proto::v1;
 use tonic::{Code, Request, Response, Status};
 
-use super::Service;
+use super::forward::Forwarding;
 use crate::limits::{REPORT_FENCED_TIMEOUT, REPORT_TIMEOUT};
-use crate::peers::PeerChannel;
+use crate::metadata::MetadataHandle;
+use crate::peer::PeerChannel;
 
 /// The outcome of a fan-out, in the order of the brokers that were asked.
-pub(super) struct Responses<T> {
-    pub(super) answered: Vec<(BrokerId, T)>,
-    pub(super) unanswered: Vec<v1::UnansweredBroker>,
+pub(crate) struct Responses<T> {
+    pub(crate) answered: Vec<(BrokerId, T)>,
+    pub(crate) unanswered: Vec<v1::UnansweredBroker>,
 }
 
-impl Service {
+/// The client for requests to several brokers.
+#[derive(Clone, Copy)]
+pub(crate) struct RemoteBrokers<'a> {
+    pub(crate) metadata: &'a MetadataHandle,
+    /// `None` without an internal listener.
+    pub(crate) forwarding: Option<&'a Forwarding>,
+}
+
+impl RemoteBrokers<'_> {
     /// Every registered broker except this one, fenced or not.
-    pub(super) fn other_brokers(&self) -> Vec<BrokerId> {
-        let (image, own) = (self.broker.image(), self.broker.identity.broker_id);
+    pub(crate) fn other_brokers(self) -> Vec<BrokerId> {
+        let (image, own) = (self.metadata.image(), self.metadata.own());
         let ids = image.brokers().map(|broker| broker.id);
         ids.filter(|id| *id != own).collect()
     }
 
     /// Sends `message` to the internal listeners of `brokers`. Returns within `timeout`, usually a [`report_timeout`].
-    pub(super) async fn fan_out<M: Clone, T, F: Future<Output = Result<Response<T>, Status>>>(
-        &self,
+    pub(crate) async fn fan_out<M: Clone, T, F: Future<Output = Result<Response<T>, Status>>>(
+        self,
         brokers: impl IntoIterator<Item = BrokerId>,
         timeout: Duration,
         message: M,
         call: impl Fn(PeerChannel, Request<M>) -> F,
     ) -> Responses<T> {
-        let image = self.broker.image();
-        let forwarding = self.broker.forwarding.as_ref();
+        let image = self.metadata.image();
+        let forwarding = self.forwarding;
         let mut calls = Vec::new();
         for id in brokers {
             let timeout = match image.broker(id).is_some_and(|broker| broker.fenced) {
@@ -90,7 +99,7 @@ fn root_cause(status: &Status) -> String {
 }
 
 /// Half of the caller's timeout at most, so that a silent broker yields a partial report and not a timeout.
-pub(super) fn report_timeout<T>(request: &Request<T>) -> Duration {
+pub(crate) fn report_timeout<T>(request: &Request<T>) -> Duration {
     let header = request.metadata().get("grpc-timeout");
     let timeout = header.and_then(|header| parse_timeout(header.to_str().ok()?));
     timeout.map_or(REPORT_TIMEOUT, |timeout| REPORT_TIMEOUT.min(timeout / 2))

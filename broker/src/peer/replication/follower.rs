@@ -13,7 +13,6 @@ use tokio::task::JoinSet;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::fetches::{Fetches, Lane};
 use super::service::REPLICATE;
 use super::wire::{self, WireError};
 use crate::limits::{
@@ -22,7 +21,8 @@ use crate::limits::{
 };
 use crate::partition::message::Message;
 use crate::partition::registry::Registry;
-use crate::peers::{Images, PeerChannel};
+use crate::peer::{Images, PeerChannel};
+use crate::replication::fetches::{Fetches, Lane};
 
 /// The way to another broker's internal listener by the metadata; `None` if that is not known now.
 pub type Connect = Arc<dyn Fn(&Image, BrokerId) -> Option<PeerChannel> + Send + Sync>;

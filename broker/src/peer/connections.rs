@@ -1,6 +1,6 @@
 //! The way to the internal listeners of the cluster's other brokers.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
 use headwater_core::ids::{BrokerEpoch, BrokerId, ClusterId};
@@ -19,18 +19,12 @@ use crate::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX,
     PEER_CONNECT_TIMEOUT, PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
 };
+use crate::net::INTERNAL_LISTENER;
 use crate::secret::Secret;
 
 /// Where the newest metadata is.
 pub type Images = Arc<dyn Fn() -> Arc<Image> + Send + Sync>;
 
-/// Where a broker is reached, `host:port` by the name of the listener.
-pub type Listeners = BTreeMap<String, String>;
-
-/// The listener for brokers and the operator, among a broker's addresses.
-pub const INTERNAL_LISTENER: &str = "internal";
-/// The listener for Kafka clients.
-pub const KAFKA_LISTENER: &str = "kafka";
 /// Carries the sender's cluster id in every request between brokers.
 pub(crate) const CLUSTER_HEADER: &str = "headwater-cluster";
 

@@ -17,7 +17,7 @@ use super::Forwarding;
 use super::wire::{APPEND, Terms, json};
 use crate::limits::FORWARD_ANSWER_BYTES_MAX;
 use crate::partition::reply::ReplyTo;
-use crate::peers::Traffic;
+use crate::peer::Traffic;
 
 /// What is handed on to one broker. Bounded by the memory that the batches hold.
 pub(super) enum Handed {

@@ -1,12 +1,14 @@
 //! What this broker cannot do itself goes to the one that can, so that any broker is the door to the whole cluster.
 //!
 //! Appends go on one stream for each pair of brokers, which keeps their order (`appends.rs`). Reads and changes of single
-//! partitions are calls of the public services of the other broker's internal listener (`grpc/calls.rs`). Questions about groups
-//! go to their coordinators (`groups.rs`). Nothing is handed on twice: `grpc/forwarded.rs` answers a broker or refuses.
+//! partitions are calls of the public services of the other broker's internal listener (`partitions.rs`). Questions about groups
+//! go to their coordinators (`groups.rs`). Nothing is handed on twice: `service.rs` answers a broker or refuses.
 
 mod appends;
 mod groups;
-pub(crate) mod wire;
+mod partitions;
+mod service;
+mod wire;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -18,7 +20,9 @@ use tonic::Status;
 
 use self::appends::Handed;
 pub use self::groups::{GroupQuestion, LOOK_INTERVAL};
-use crate::peers::{Images, PeerChannel, Peers, Traffic};
+pub(crate) use self::service::{ForwardHandler, ForwardServer};
+pub(crate) use self::wire::Terms;
+use crate::peer::{Images, PeerChannel, Peers, Traffic};
 
 /// The way of requests to other brokers.
 pub struct Forwarding {

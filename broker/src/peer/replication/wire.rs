@@ -6,7 +6,7 @@ use headwater_proto::internal::v1;
 use headwater_record::{LeaderEpoch, Offset, RecordError, batches};
 use uuid::Uuid;
 
-use super::fetches::Said;
+use crate::replication::fetches::Said;
 
 /// Why a message of another broker makes no sense.
 #[derive(Debug, thiserror::Error)]

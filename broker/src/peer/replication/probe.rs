@@ -7,7 +7,7 @@ use tokio::time::timeout;
 
 use super::service::REPLICATE;
 use crate::limits::{PROBE_BYTES, PROBE_TIMEOUT, REPLICATION_ANSWER_BYTES_MAX};
-use crate::peers::PeerChannel;
+use crate::peer::PeerChannel;
 
 /// Opens a replication stream without partitions. The other broker responds once it has read the padded first message.
 pub async fn send(channel: Option<PeerChannel>, cluster: ClusterId, own: Peer) -> bool {

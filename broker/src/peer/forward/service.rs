@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use futures::{Stream, stream as streams};
+use headwater_core::group;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::reason::Reason;
 use headwater_core::replica::{Order, OrderStream, Refusal};
@@ -11,28 +12,59 @@ use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
 use headwater_record::Batch;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{OwnedSemaphorePermit, mpsc, watch};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::body::Body;
 use tonic::{Response, Status};
 use uuid::Uuid;
 
-use super::{Calls, answer, refused};
-use crate::facade::{Broker, ProduceRequest, Route};
-use crate::forward::GroupQuestion;
-use crate::forward::wire::{APPEND, Terms, json};
+use super::GroupQuestion;
+use super::wire::{APPEND, Terms, json};
 use crate::limits::{MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX, STREAM_ACKS_PER_MESSAGE_MAX};
+use crate::partition::read::PartitionRef;
 use crate::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
+use crate::rpc::{Calls, answer, refused};
 
 const ASK_COORDINATOR: &str = "/headwater.internal.v1.ForwardService/AskCoordinator";
 
+/// Executes forwarded requests on this broker. It never forwards them again.
+#[tonic::async_trait]
+pub(crate) trait ForwardHandler: Send + Sync {
+    /// Waits for memory in the share of forwarded batches.
+    async fn reserve(&self, bytes: usize) -> OwnedSemaphorePermit;
+
+    /// `None` if this broker has no replica of the partition.
+    fn partition_by_key(&self, key: PartitionKey) -> Option<PartitionRef>;
+
+    fn append(
+        &self,
+        partition: PartitionRef,
+        batch: Batch,
+        terms: Terms,
+        route: ReplyRoute,
+        memory: OwnedSemaphorePermit,
+    );
+
+    fn open_stream(&self) -> OrderStream;
+
+    /// `keys` are the partitions that the stream has written to.
+    fn close_stream(&self, stream: OrderStream, keys: HashSet<PartitionKey>);
+
+    /// `partition` is a partition of the groups topic.
+    async fn call_coordinator(
+        &self,
+        partition: PartitionIdx,
+        request: GroupQuestion,
+    ) -> Result<group::Answer, group::Refusal>;
+}
+
 /// `ForwardService`, without the generated server, which would copy batches.
 #[derive(Clone)]
-pub(super) struct ForwardServer {
+pub(crate) struct ForwardServer {
     /// Does what was handed on.
-    pub(super) broker: Arc<Broker>,
+    pub(crate) broker: Arc<dyn ForwardHandler>,
     /// Turns true when this broker serves no client any more: streams end.
-    pub(super) unserved: watch::Receiver<bool>,
+    pub(crate) unserved: watch::Receiver<bool>,
 }
 
 impl Calls for ForwardServer {
@@ -113,7 +145,7 @@ impl ForwardServer {
             };
             let (key, terms) = read_terms(&request)?;
             // Clients of this broker cannot use it up, so that two brokers never wait for each other.
-            let memory = self.broker.memory.handed_on.take(request.batch.len()).await;
+            let memory = self.broker.reserve(request.batch.len()).await;
             let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize);
             let batch = batch.map_err(|error| refused(Reason::InvalidBatch, error.to_string()))?;
             let Some(partition) = self.broker.partition_by_key(key) else {
@@ -121,20 +153,15 @@ impl ForwardServer {
                 drop(replies.send(StreamReply { slot, result }));
                 continue;
             };
-            let append = ProduceRequest {
-                partition: Route::Here(partition),
-                batch,
-                acks: terms.acks,
-                expected_offset: terms.expected_offset,
+            let terms = Terms {
                 order: terms.order.map(|order| Order {
-                    stream: streams.named(&self.broker, order.stream, key),
+                    stream: streams.named(&*self.broker, order.stream, key),
                     ..order
                 }),
-                duplicate_if: terms.duplicate_if,
-                pipeline: terms.pipeline,
+                ..terms
             };
             let route = ReplyRoute::Stream(replies.clone(), slot);
-            self.broker.append(append, route, memory);
+            self.broker.append(partition, batch, terms, route, memory);
         }
     }
 
@@ -143,8 +170,7 @@ impl ForwardServer {
         let asked: v1::AskCoordinatorRequest = requests.message().await?.unwrap_or_default();
         let question: GroupQuestion = serde_json::from_slice(&asked.question).map_err(not_said)?;
         let partition = PartitionIdx(asked.partition as u32);
-        let ask = move |ticket| question.input(ticket);
-        let answer = self.broker.groups.ask_partition(partition, ask).await;
+        let answer = self.broker.call_coordinator(partition, question).await;
         Ok(v1::AskCoordinatorResponse {
             answer: json(&answer),
         })
@@ -172,7 +198,12 @@ fn not_said(error: impl std::fmt::Display) -> Status {
 struct Streams(HashMap<OrderStream, (OrderStream, HashSet<PartitionKey>)>);
 
 impl Streams {
-    fn named(&mut self, broker: &Broker, stream: OrderStream, key: PartitionKey) -> OrderStream {
+    fn named(
+        &mut self,
+        broker: &dyn ForwardHandler,
+        stream: OrderStream,
+        key: PartitionKey,
+    ) -> OrderStream {
         let known = self.0.entry(stream);
         let (stream, keys) = known.or_insert_with(|| (broker.open_stream(), HashSet::new()));
         keys.insert(key);

@@ -9,7 +9,7 @@ use super::throttle::MoveThrottle;
 use crate::clock::Clock;
 use crate::memory::Peers;
 use crate::partition::registry::Registry;
-use crate::peers::Images;
+use crate::peer::Images;
 
 /// What other brokers follow here.
 pub struct Leaders {

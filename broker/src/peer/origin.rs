@@ -7,12 +7,12 @@ use tonic::metadata::MetadataMap;
 use tonic::{Request, Status};
 use uuid::Uuid;
 
-use super::status::refused;
-use crate::peers::CLUSTER_HEADER;
+use crate::peer::CLUSTER_HEADER;
+use crate::rpc::status::refused;
 
 /// The sender of a request on the internal listener, according to its headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(crate) enum Origin {
     Operator,
     Broker(ClusterId),
     /// A broker that has not joined a cluster yet, or whose version sends no cluster id.
@@ -20,7 +20,7 @@ pub(super) enum Origin {
 }
 
 impl Origin {
-    pub(super) fn parse(headers: &MetadataMap) -> Result<Origin, Status> {
+    pub(crate) fn parse(headers: &MetadataMap) -> Result<Origin, Status> {
         let role = headers.get("headwater-role");
         if role.is_some_and(|role| role == "operator") {
             return Ok(Origin::Operator);
@@ -38,13 +38,13 @@ impl Origin {
     }
 
     /// The origin that the listener attached to an authenticated request.
-    pub(super) fn of<T>(request: &Request<T>) -> Origin {
+    pub(crate) fn of<T>(request: &Request<T>) -> Origin {
         let origin = request.extensions().get().copied();
         origin.unwrap_or(Origin::UnidentifiedBroker)
     }
 
     /// Accepts a missing id only while the cluster may still have brokers that send none.
-    pub(super) fn check(self, own: ClusterId, image: &Image) -> Result<(), Status> {
+    pub(crate) fn check(self, own: ClusterId, image: &Image) -> Result<(), Status> {
         // The level of an empty image says nothing about the cluster that this broker is joining.
         let is_id_required = image.cluster().is_some() && image.feature_level() >= SAFETY_LEVEL;
         let message = match self {

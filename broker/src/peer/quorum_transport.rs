@@ -4,10 +4,9 @@ use std::collections::HashMap;
 use std::io;
 use std::sync::Arc;
 
-use arc_swap::ArcSwap;
 use bytes::Bytes;
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{EncodedCommand, Image};
+use headwater_core::metadata::EncodedCommand;
 use headwater_core::quorum::{Message, Position};
 use headwater_core::replica::Ticket;
 use headwater_proto::internal::v1;
@@ -16,25 +15,32 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::Proposal;
-use super::member::{FromOthers, Parcel};
-use super::underway::Forwarded;
 use crate::limits::{QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_REDIAL};
-use crate::peers::Peers;
+use crate::metadata::{Forwarded, Parcel, QuorumLink, StartTransport};
+use crate::peer::Peers;
+
+/// `address` is this broker's internal listener, as `host:port`.
+pub(crate) fn starter(peers: Arc<Peers>, address: String) -> StartTransport {
+    Box::new(|link, parcels| {
+        let transport = Post {
+            peers,
+            address,
+            link,
+        };
+        tokio::spawn(transport.run(parcels));
+    })
+}
 
 /// Carries parcels until nobody sends any more.
-pub(crate) struct Post {
-    pub(super) peers: Arc<Peers>,
-    pub(super) image: Arc<ArcSwap<Image>>,
-    pub(super) own: BrokerId,
+struct Post {
+    peers: Arc<Peers>,
     /// Where this broker is reached.
-    pub(super) address: String,
-    /// Those who wait for what became of their commands.
-    pub(super) proposals: mpsc::WeakUnboundedSender<Proposal>,
+    address: String,
+    link: QuorumLink,
 }
 
 impl Post {
-    pub(super) async fn run(self, mut parcels: mpsc::UnboundedReceiver<Parcel>) {
+    async fn run(self, mut parcels: mpsc::UnboundedReceiver<Parcel>) {
         let post = Arc::new(self);
         let mut lines: HashMap<BrokerId, mpsc::Sender<Message>> = HashMap::new();
         while let Some(parcel) = parcels.recv().await {
@@ -57,8 +63,8 @@ impl Post {
         }
     }
 
-    fn client(&self, to: BrokerId) -> Option<QuorumServiceClient<crate::peers::PeerChannel>> {
-        let channel = self.peers.to(&self.image.load(), to)?;
+    fn client(&self, to: BrokerId) -> Option<QuorumServiceClient<crate::peer::PeerChannel>> {
+        let channel = self.peers.to(&self.link.image.load(), to)?;
         Some(QuorumServiceClient::new(channel))
     }
 
@@ -72,7 +78,7 @@ impl Post {
                     let mut next = Some(first);
                     while let Some(message) = next {
                         let request = v1::DeliverRequest {
-                            broker_id: self.own.0 as i32,
+                            broker_id: self.link.own.0 as i32,
                             address: self.address.clone(),
                             message: message.encode().into(),
                             recipient_id: to.0 as i32,
@@ -119,10 +125,7 @@ impl Post {
             // The next leader is not known at once.
             tokio::time::sleep(QUORUM_REDIAL).await;
         }
-        if let Some(proposals) = self.proposals.upgrade() {
-            let forwarded = FromOthers::Forwarded { ticket, forwarded };
-            drop(proposals.send(Proposal::FromOthers(forwarded)));
-        }
+        self.link.complete(ticket, forwarded);
     }
 }
 

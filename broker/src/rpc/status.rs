@@ -41,7 +41,7 @@ fn facts(error: &BrokerError) -> HashMap<String, String> {
 }
 
 /// The error of a whole call.
-pub(super) fn status(error: &BrokerError) -> Status {
+pub(crate) fn status(error: &BrokerError) -> Status {
     let reason = error.reason();
     let mut details = ErrorDetails::new();
     details.set_error_info(reason.name(), DOMAIN, facts(error));
@@ -61,7 +61,7 @@ pub(crate) fn refused(reason: Reason, message: impl Into<String>) -> Status {
 }
 
 /// What is wrong with a request that could not be decoded, with its reason.
-pub(super) fn of_request(status: Status) -> Status {
+pub(crate) fn of_request(status: Status) -> Status {
     let reason = match status.code() {
         Code::OutOfRange => Reason::RequestTooLarge,
         Code::Internal => Reason::InvalidRequest,
@@ -78,7 +78,7 @@ pub(super) fn of_request(status: Status) -> Status {
 }
 
 /// The error of one entry.
-pub(super) fn entry(error: &BrokerError) -> v1::Error {
+pub(crate) fn entry(error: &BrokerError) -> v1::Error {
     let reason = error.reason();
     let mut metadata = facts(error);
     if let Some(field) = error.field() {

@@ -30,11 +30,10 @@ use tonic::Status;
 use uuid::Uuid;
 
 use super::super::service::REPLICATE;
-use super::super::{Fetches, Followers, InSyncProposals, Leaders};
+use super::super::{Followers, Leaders};
 use super::relay::Relay;
 use crate::clock::Clock;
 use crate::findings::Findings;
-use crate::grpc::Uncopied;
 use crate::limits::REPLICATION_ANSWER_BYTES_MAX;
 use crate::memory::{LimitSource, Memory, MemoryLimit, MemorySplit, Needs};
 use crate::metadata::Reconciler;
@@ -45,7 +44,9 @@ use crate::partition::shard;
 use crate::partition::shown::Published;
 use crate::partition::syncer::ShardEnv;
 use crate::partition::wait::Waiter;
-use crate::peers::{PeerChannel, Peers};
+use crate::peer::{PeerChannel, Peers};
+use crate::replication::{Fetches, InSyncProposals};
+use crate::rpc::Uncopied;
 use crate::secret::Secret;
 use crate::session::Session;
 use crate::storage::Storage;
@@ -351,7 +352,7 @@ async fn serve(image: Arc<ArcSwap<Image>>, registry: Arc<Registry>, clock: Clock
         registry,
         memory: Memory::new(&split, false).peers,
         clock,
-        throttle: crate::replication::MoveThrottle::new(u64::MAX),
+        throttle: super::super::MoveThrottle::new(u64::MAX),
         unserved,
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -1,0 +1,63 @@
+//! Executes the requests that other brokers forward to this one.
+
+use std::collections::HashSet;
+
+use headwater_core::group::{Answer, Refusal};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::replica::OrderStream;
+use headwater_log::PartitionKey;
+use headwater_record::Batch;
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::{Broker, ProduceRequest, Route};
+use crate::partition::read::PartitionRef;
+use crate::partition::reply::ReplyRoute;
+use crate::peer::forward::{ForwardHandler, GroupQuestion, Terms};
+
+#[tonic::async_trait]
+impl ForwardHandler for Broker {
+    async fn reserve(&self, bytes: usize) -> OwnedSemaphorePermit {
+        self.memory.handed_on.take(bytes).await
+    }
+
+    fn partition_by_key(&self, key: PartitionKey) -> Option<PartitionRef> {
+        Broker::partition_by_key(self, key)
+    }
+
+    fn append(
+        &self,
+        partition: PartitionRef,
+        batch: Batch,
+        terms: Terms,
+        route: ReplyRoute,
+        memory: OwnedSemaphorePermit,
+    ) {
+        let request = ProduceRequest {
+            partition: Route::Here(partition),
+            batch,
+            acks: terms.acks,
+            expected_offset: terms.expected_offset,
+            order: terms.order,
+            duplicate_if: terms.duplicate_if,
+            pipeline: terms.pipeline,
+        };
+        Broker::append(self, request, route, memory);
+    }
+
+    fn open_stream(&self) -> OrderStream {
+        Broker::open_stream(self)
+    }
+
+    fn close_stream(&self, stream: OrderStream, keys: HashSet<PartitionKey>) {
+        Broker::close_stream(self, stream, keys);
+    }
+
+    async fn call_coordinator(
+        &self,
+        partition: PartitionIdx,
+        request: GroupQuestion,
+    ) -> Result<Answer, Refusal> {
+        let input = move |ticket| request.input(ticket);
+        self.groups.ask_partition(partition, input).await
+    }
+}

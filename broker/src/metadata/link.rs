@@ -1,0 +1,33 @@
+//! The interface between the metadata thread and the transport that connects it to other brokers.
+
+use std::sync::Arc;
+
+use arc_swap::ArcSwap;
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::Image;
+use headwater_core::replica::Ticket;
+use tokio::sync::mpsc;
+
+use super::member::FromOthers;
+use super::{Forwarded, Parcel, Proposal};
+
+/// Spawns a task that delivers the queue's messages until it closes.
+pub(crate) type StartTransport =
+    Box<dyn FnOnce(QuorumLink, mpsc::UnboundedReceiver<Parcel>) + Send>;
+
+/// Unlike a [`super::MetadataHandle`], it does not keep the metadata thread alive.
+pub(crate) struct QuorumLink {
+    pub(crate) own: BrokerId,
+    pub(crate) image: Arc<ArcSwap<Image>>,
+    pub(super) proposals: mpsc::WeakUnboundedSender<Proposal>,
+}
+
+impl QuorumLink {
+    /// Reports the outcome of a command that was sent to the quorum's leader.
+    pub(crate) fn complete(&self, ticket: Ticket, forwarded: Forwarded) {
+        if let Some(proposals) = self.proposals.upgrade() {
+            let forwarded = FromOthers::Forwarded { ticket, forwarded };
+            drop(proposals.send(Proposal::FromOthers(forwarded)));
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! gRPC plumbing that the public API and the traffic between brokers share.
+
+pub(crate) mod convert;
+pub(crate) mod status;
+mod zero_copy;
+
+pub(crate) use status::refused;
+pub(crate) use zero_copy::{Calls, Uncopied, answer};
