@@ -122,8 +122,7 @@ impl Results {
         let (_, tail) = rest
             .split_once(END)
             .context("no end of the place for figures")?;
-        let (figures, targets) = (self.figures(), self.targets());
-        Ok(format!("{head}{BEGIN}\n{figures}\n{targets}{END}{tail}"))
+        Ok(format!("{head}{BEGIN}\n{}{END}{tail}", self.figures()))
     }
 
     /// The same, with what became of the aims.
@@ -140,7 +139,7 @@ impl Results {
     /// The first figure of every scenario, and the hardware.
     fn figures(&self) -> String {
         let mut text =
-            "## Results\n\n| Scenario | Runs | Figure | Median |\n|---|---|---|---|\n".to_owned();
+            "## Results\n\n| Scenario | Runs | Metric | Median |\n|---|---|---|---|\n".to_owned();
         let mut machines = BTreeMap::<&str, Vec<&str>>::new();
         for scenario in scenarios::ALL {
             let Some(measured) = self.scenarios.get(scenario.id) else {
@@ -174,12 +173,12 @@ impl Results {
         text
     }
 
-    /// All aims in one table, including those that are not measured.
-    fn targets(&self) -> String {
+    /// The targets of `scenarios` and whether each was met, as a table for the terminal.
+    pub(crate) fn targets(&self, scenarios: &[&Scenario]) -> String {
         let mut text = "## Targets\n\nEach ratio compares two systems in the same run.\n\n\
                         | Comparison | Measured | Target |\n|---|---|---|\n"
             .to_owned();
-        for scenario in scenarios::ALL {
+        for scenario in scenarios {
             for verdict in self.verdicts(scenario) {
                 let met = match verdict.met {
                     Some(true) => ": met",
@@ -191,9 +190,6 @@ impl Results {
                     scenario.id, verdict.what, verdict.measured, verdict.aim
                 );
             }
-        }
-        for (id, what) in scenarios::NOT_YET {
-            text += &format!("| {id}, {what} | not measured | |\n");
         }
         text
     }
@@ -463,9 +459,11 @@ mod tests {
             "{text}"
         );
         assert!(
-            text.contains("Kafka: **3.50**") && text.contains("| 3.50 × (3.00 to 4.00) |"),
+            text.contains("Kafka: **3.50**") && !text.contains("## Targets"),
             "{text}"
         );
+        let targets = again.targets(&[scenario]);
+        assert!(targets.contains("| 3.50 × (3.00 to 4.00) |"), "{targets}");
         assert!(!text.contains("stale figures"), "{text}");
         let json = fs::read_to_string(folder.path().join("benchmarks/results.json")).unwrap();
         let json: serde_json::Value = serde_json::from_str(&json).unwrap();

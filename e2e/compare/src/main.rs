@@ -96,7 +96,7 @@ fn main() -> Result<()> {
     let floors = arguments.floors.filter(|_| !arguments.no_floors);
     let mut bench = Bench::start(effort, floors)?;
     let mut failures = Vec::new();
-    for scenario in wanted {
+    for &scenario in &wanted {
         let started = Instant::now();
         let rows = scenario.run(&mut bench);
         // After each one, so that a run that is broken off has not been for nothing.
@@ -110,6 +110,7 @@ fn main() -> Result<()> {
         println!("{}", results.section(scenario));
         failures.extend(results.failures(scenario));
     }
+    println!("{}", results.targets(&wanted));
     say("done");
     ensure!(
         failures.is_empty(),

@@ -1,5 +1,4 @@
-//! What is measured, and what it must show, by numbers that stay when scenarios come and go; what is not measured yet stands in
-//! [`NOT_YET`].
+//! The benchmark scenarios and their targets. Scenario ids are stable.
 
 use crate::figures::Figure;
 use crate::scenario::{Aim, Scenario, What};
@@ -17,9 +16,6 @@ const KAFKA_REPLICATED: &str = "Kafka, 3 brokers";
 const KAFKA_SYNCED: &str = "Kafka, flush.messages=1";
 const NATS_SYNCED: &str = "NATS, sync_interval=always";
 const ECHO_FLOOR: &str = "floor: echo, stream";
-
-/// What has a number, and nothing measures.
-pub(crate) const NOT_YET: &[(&str, &str)] = &[("S12", "failover and a slow follower")];
 
 /// Columns of what is about throughput.
 const THROUGHPUT: &[Figure] = &[
