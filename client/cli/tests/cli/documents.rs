@@ -22,8 +22,8 @@ const ONE_BROKER: &[&str] = &[
     "docs/operations/tiering.md",
 ];
 
-/// The page whose `headwater` commands run against three brokers.
-const THREE_BROKERS: &str = "docs/operations/cluster.md";
+/// Pages whose `headwater` commands run against three brokers.
+const THREE_BROKERS: &[&str] = &["docs/tutorial.md", "docs/operations/cluster.md"];
 
 /// Start of `page#heading`, start of the command, and why it does not run here. An empty start matches everything.
 #[rustfmt::skip]
@@ -43,6 +43,8 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("", "headwater cluster restart ", "needs the directory of `cluster start`; local.rs runs it"),
     ("docs/clients.md", "", "needs Kafka clients; e2e/tests/kafka runs them"),
     ("README.md", "kcat ", "needs kcat; e2e/tests/kafka runs it"),
+    ("docs/tutorial.md#Use a Kafka client", "", "needs kcat; e2e/tests/kafka runs it"),
+    ("docs/tutorial.md", "kill ", "names a process of one run; cluster.rs kills a broker"),
     ("docs/grpc.md", "grpcurl ", "needs grpcurl; e2e/tests/grpcurl.rs runs it"),
     ("docs/guides/spring-boot.md", "", "needs a JDK; e2e/tests/spring_boot runs the example"),
     ("docs/operations/cluster.md#On three machines", "", "needs three hosts; e2e/tests/cluster uses loopback"),
@@ -81,10 +83,12 @@ fn the_commands_for_one_broker_succeed() {
 
 #[test]
 fn the_commands_for_three_brokers_succeed() {
-    let dir = tempfile::tempdir().expect("a directory");
-    choose_ports(dir.path(), 3);
-    let cluster = Cluster::start(dir.path());
-    execute(THREE_BROKERS, &cluster.endpoint);
+    for page in THREE_BROKERS {
+        let dir = tempfile::tempdir().expect("a directory");
+        choose_ports(dir.path(), 3);
+        let cluster = Cluster::start(dir.path());
+        execute(page, &cluster.endpoint);
+    }
 }
 
 #[test]
@@ -127,7 +131,7 @@ impl Documented {
     }
 
     fn runs(&self) -> bool {
-        (ONE_BROKER.contains(&self.page.as_str()) || self.page == THREE_BROKERS)
+        (ONE_BROKER.contains(&self.page.as_str()) || THREE_BROKERS.contains(&self.page.as_str()))
             && headwater_arguments(&self.text).is_some()
             && self.exemption().is_none()
     }
