@@ -1,7 +1,7 @@
-"""Reads partition 0 of a topic from its beginning to its end, by `Fetch` and by `Subscribe`.
+"""Reads partition 0 of a topic from start to end, once with `Fetch` and once with `Subscribe`.
 
-Prints one line for each: its name, how many records came, and the SHA-256 of their values. gRPC's options are the
-defaults, and the code is made from the contract as anybody would make it:
+Prints one line per method: its name, the record count, and the SHA-256 of the values. Uses gRPC's default options, and
+stubs generated in the standard way:
 
     pip install grpcio-tools
     python -m grpc_tools.protoc -I proto --python_out=. --grpc_python_out=. proto/headwater/v1/*.proto
@@ -35,8 +35,8 @@ def subscribe(consumer: consumer_service_pb2_grpc.ConsumerServiceStub, topic: st
     partition = api.PartitionPosition(partition=0)
     subscription = api.Subscription(topic=topic, partitions=[partition])
     request = api.SubscribeRequest(subscriptions=[subscription], until_latest=True)
-    for answer in consumer.Subscribe(request):
-        yield from answer.data.records
+    for response in consumer.Subscribe(request):
+        yield from response.data.records
 
 
 def main() -> None:

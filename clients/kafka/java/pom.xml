@@ -9,7 +9,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Where everything goes that is made: outside of the clone, as clients/kafka/install says. -->
+    <!-- The output directory, which clients/kafka/install sets to a path outside the repository. -->
     <installed>${project.basedir}/target</installed>
   </properties>
   <dependencies>

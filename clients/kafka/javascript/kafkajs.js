@@ -1,16 +1,16 @@
-// The steps of ../README.md by KafkaJS.
+// The steps of ../README.md with KafkaJS.
 
 import { randomUUID } from 'node:crypto'
 
 import zstd from '@mongodb-js/zstd'
 import kafkajs from 'kafkajs'
-// @ts-expect-error: it has no types.
+// @ts-expect-error: the package has no type declarations.
 import snappy from 'kafkajs-snappy'
 import { compressFrame, decompressFrame } from 'lz4-napi'
 
 const { CompressionCodecs, CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = kafkajs
 
-// Of its own it has gzip alone, and a place for the others.
+// KafkaJS includes only gzip. The other codecs are plugins.
 CompressionCodecs[CompressionTypes.Snappy] = snappy
 CompressionCodecs[CompressionTypes.LZ4] = () => ({
   compress: (/** @type {{ buffer: Buffer }} */ { buffer }) => compressFrame(buffer),
@@ -30,10 +30,9 @@ const CODECS = {
   zstd: CompressionTypes.ZSTD,
 }
 
-// The pause between automatic commits.
 const COMMIT_INTERVAL_MS = 200
 
-const [bootstrap, step, topic, ...more] = process.argv.slice(2)
+const [bootstrap, step, topic, ...args] = process.argv.slice(2)
 const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.ERROR, logCreator: () => toStandardError })
 
 /** @param {kafkajs.LogEntry} entry */
@@ -42,7 +41,7 @@ function toStandardError(entry) {
 }
 
 /** @param {object} line */
-function show(line) {
+function printJson(line) {
   process.stdout.write(`${JSON.stringify(line)}\n`)
 }
 
@@ -50,12 +49,12 @@ function show(line) {
 async function produce(codec) {
   const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 })
   await producer.connect()
-  let unfinished = ''
+  let partialLine = ''
   for await (const chunk of process.stdin.setEncoding('utf8')) {
-    const lines = (unfinished + chunk).split('\n')
-    unfinished = lines.pop() ?? ''
+    const lines = (partialLine + chunk).split('\n')
+    partialLine = lines.pop() ?? ''
     const messages = lines.map((line) => JSON.parse(line))
-    // One partition per call. On a retry KafkaJS skips the brokers that have answered, and with them the records of a
+    // One partition per call. On a retry KafkaJS skips the brokers that have responded, and with them the records of a
     // partition whose leadership has moved there.
     for (const partition of new Set(messages.map((message) => message.partition))) {
       await send(producer, codec, messages.filter((message) => message.partition === partition))
@@ -65,7 +64,7 @@ async function produce(codec) {
 }
 
 /**
- * Sends records as one request and shows where each of them is.
+ * Sends records as one request and prints the offset of each.
  *
  * @param {kafkajs.Producer} producer
  * @param {string} codec
@@ -73,19 +72,19 @@ async function produce(codec) {
  */
 async function send(producer, codec, messages) {
   try {
-    const stored = await producer.send({ topic, compression: CODECS[codec], messages })
-    for (const { partition, baseOffset } of stored) {
+    const results = await producer.send({ topic, compression: CODECS[codec], messages })
+    for (const { partition, baseOffset } of results) {
       messages
         .filter((message) => message.partition === partition)
-        .forEach(({ key }, place) => show({ key, partition, offset: Number(baseOffset) + place }))
+        .forEach(({ key }, index) => printJson({ key, partition, offset: Number(baseOffset) + index }))
     }
   } catch (error) {
-    messages.forEach(({ key }) => show({ key, error: String(error) }))
+    messages.forEach(({ key }) => printJson({ key, error: String(error) }))
   }
 }
 
 /**
- * It reads in groups only: one of its own, which is told where to start.
+ * KafkaJS can only consume in a group, so this creates one and sets its start offsets.
  *
  * @param {number} count
  * @param {number} since
@@ -108,25 +107,25 @@ async function readInGroup(count, groupId) {
   const consumer = kafka.consumer({ groupId })
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
-  let left = count
+  let remaining = count
   /** @type {Map<number, kafkajs.TopicPartitionOffsetAndMetadata>} */
-  const following = new Map()
-  await new Promise((finish, fail) => {
+  const nextOffsets = new Map()
+  await new Promise((resolve, reject) => {
     /** @param {kafkajs.EachMessagePayload} payload */
     const eachMessage = async ({ partition, message }) => {
       // Nothing is committed before the end, so a member that rejoins gets records again.
-      if (left === 0 || Number(message.offset) < Number(following.get(partition)?.offset ?? 0)) {
+      if (remaining === 0 || Number(message.offset) < Number(nextOffsets.get(partition)?.offset ?? 0)) {
         return
       }
-      left -= 1
-      showMessage(partition, message)
-      following.set(partition, { topic, partition, offset: String(Number(message.offset) + 1) })
-      if (left === 0) {
-        await consumer.commitOffsets([...following.values()])
-        finish(undefined)
+      remaining -= 1
+      printMessage(partition, message)
+      nextOffsets.set(partition, { topic, partition, offset: String(Number(message.offset) + 1) })
+      if (remaining === 0) {
+        await consumer.commitOffsets([...nextOffsets.values()])
+        resolve(undefined)
       }
     }
-    consumer.run({ autoCommit: false, eachMessage }).catch(fail)
+    consumer.run({ autoCommit: false, eachMessage }).catch(reject)
   })
   await consumer.disconnect()
 }
@@ -135,7 +134,7 @@ async function readInGroup(count, groupId) {
  * Reads with automatic commits. The promise never resolves.
  *
  * @param {string} groupId
- * @param {string | undefined} offset where to seek in partition 0
+ * @param {string | undefined} offset the offset to seek to in partition 0
  */
 async function follow(groupId, offset) {
   const consumer = kafka.consumer({ groupId })
@@ -143,7 +142,7 @@ async function follow(groupId, offset) {
   await consumer.subscribe({ topic, fromBeginning: true })
   await consumer.run({
     autoCommitInterval: COMMIT_INTERVAL_MS,
-    eachMessage: async ({ partition, message }) => showMessage(partition, message),
+    eachMessage: async ({ partition, message }) => printMessage(partition, message),
   })
   if (offset) {
     consumer.seek({ topic, partition: 0, offset })
@@ -157,7 +156,7 @@ async function reset(groupId) {
   await admin.connect()
   await admin.resetOffsets({ groupId, topic, earliest: true })
   const [{ partitions }] = await admin.fetchOffsets({ groupId, topics: [topic] })
-  show({ offsets: partitions.map(({ offset }) => Number(offset)) })
+  printJson({ offsets: partitions.map(({ offset }) => Number(offset)) })
   await admin.disconnect()
 }
 
@@ -165,9 +164,9 @@ async function reset(groupId) {
  * @param {number} partition
  * @param {kafkajs.KafkaMessage} message
  */
-function showMessage(partition, { offset, timestamp, key, value, headers = {} }) {
+function printMessage(partition, { offset, timestamp, key, value, headers = {} }) {
   const texts = Object.entries(headers).map(([name, header]) => [name, String(header)])
-  show({
+  printJson({
     partition,
     offset: Number(offset),
     timestamp: Number(timestamp),
@@ -185,7 +184,7 @@ async function transact() {
     await transaction.send({ topic, messages: [{ value: 'x' }] })
     await transaction.commit()
   } catch (error) {
-    show({ error: String(error) })
+    printJson({ error: String(error) })
   }
   await producer.disconnect()
 }
@@ -195,44 +194,44 @@ async function administer() {
   await admin.connect()
   const configEntries = [{ name: 'max.message.bytes', value: '2000000' }]
   await admin.createTopics({ topics: [{ topic, numPartitions: 2, configEntries }] })
-  await showTopic(admin)
-  // It only knows the request that replaces all of them.
+  await printTopic(admin)
+  // KafkaJS only supports AlterConfigs, which replaces all settings.
   configEntries.push({ name: 'retention.ms', value: '3600000' })
   const resource = { type: ConfigResourceTypes.TOPIC, name: topic }
   await admin.alterConfigs({ validateOnly: false, resources: [{ ...resource, configEntries }] })
   await admin.createPartitions({ topicPartitions: [{ topic, count: 4 }] })
-  await showTopic(admin)
+  await printTopic(admin)
   await admin.deleteTopics({ topics: [topic] })
-  show({ exists: (await admin.listTopics()).includes(topic) })
+  printJson({ exists: (await admin.listTopics()).includes(topic) })
   await admin.disconnect()
 }
 
 /** @param {kafkajs.Admin} admin */
-async function showTopic(admin) {
+async function printTopic(admin) {
   const { topics } = await admin.fetchTopicMetadata({ topics: [topic] })
   const configNames = ['max.message.bytes', 'retention.ms']
   const resources = [{ type: ConfigResourceTypes.TOPIC, name: topic, configNames }]
   const described = await admin.describeConfigs({ includeSynonyms: false, resources })
   const configs = described.resources[0].configEntries
   const values = Object.fromEntries(configs.map(({ configName, configValue }) => [configName, configValue]))
-  show({ partitions: topics[0].partitions.length, ...values })
+  printJson({ partitions: topics[0].partitions.length, ...values })
 }
 
 switch (step) {
   case 'produce':
-    await produce(more[0])
+    await produce(args[0])
     break
   case 'read':
-    await read(Number(more[0]), Number(more[1]))
+    await read(Number(args[0]), Number(args[1]))
     break
   case 'group':
-    await readInGroup(Number(more[0]), more[1])
+    await readInGroup(Number(args[0]), args[1])
     break
   case 'follow':
-    await follow(more[0], more[1])
+    await follow(args[0], args[1])
     break
   case 'reset':
-    await reset(more[0])
+    await reset(args[0])
     break
   case 'admin':
     await administer()
@@ -241,7 +240,7 @@ switch (step) {
     await transact()
     break
   default:
-    throw new Error(`no such step: ${step}`)
+    throw new Error(`unknown step: ${step}`)
 }
 
 // After a broker restart, disconnect() can leave a connection open, which keeps Node running.

@@ -1,18 +1,17 @@
-"""What the Python clients share: the words they are started with, and their lines."""
+"""Command-line parsing and JSON input and output, shared by the Python clients."""
 
 import json
 import sys
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-# Leaves room for a record of 1 MiB.
+# Large enough for a record of 1 MiB.
 REQUEST_BYTES_MAX = 2 << 20
-# The pause between automatic commits.
 COMMIT_INTERVAL_MS = 200
 
 
-class Given(NamedTuple):
-    """A record as it comes in."""
+class InputRecord(NamedTuple):
+    """A record to produce, read from standard input."""
 
     partition: int
     timestamp: int | None
@@ -30,21 +29,21 @@ class Given(NamedTuple):
         return [(name, value.encode()) for name, value in self.headers.items()]
 
 
-def given() -> Iterator[Given]:
+def input_records() -> Iterator[InputRecord]:
     """Reads records from standard input."""
     for line in sys.stdin:
-        yield Given(**json.loads(line))
+        yield InputRecord(**json.loads(line))
 
 
-def show(**line: Any) -> None:
+def print_json(**line: Any) -> None:
     """Prints a line of JSON."""
-    # One write, for lines may come from several threads.
+    # A single write, because several threads may print.
     sys.stdout.write(json.dumps(line) + "\n")
     sys.stdout.flush()
 
 
 def text(value: bytes | None) -> str | None:
-    """Text, or nothing."""
+    """Decodes UTF-8, and preserves None."""
     return None if value is None else value.decode()
 
 
@@ -57,9 +56,9 @@ def run(
     admin: Callable[[str, str], None] | None = None,
     transact: Callable[[str, str], None] | None = None,
 ) -> None:
-    """Does the step that the program was started for: BOOTSTRAP STEP TOPIC ..."""
-    bootstrap, step, topic, *more = sys.argv[1:]
-    match step, more:
+    """Runs the step given on the command line: BOOTSTRAP STEP TOPIC ..."""
+    bootstrap, step, topic, *args = sys.argv[1:]
+    match step, args:
         case "produce", [codec]:
             produce(bootstrap, topic, codec)
         case "read", [count, since]:
@@ -74,6 +73,6 @@ def run(
             try:
                 transact(bootstrap, topic)
             except Exception as error:
-                show(error=repr(error))
+                print_json(error=repr(error))
         case _:
-            sys.exit(f"no such step: {step}")
+            sys.exit(f"unknown step: {step}")

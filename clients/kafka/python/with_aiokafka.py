@@ -1,4 +1,4 @@
-"""The steps of ../README.md by aiokafka."""
+"""The steps of ../README.md with aiokafka."""
 
 import asyncio
 import sys
@@ -9,15 +9,15 @@ from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
 from aiokafka.structs import RecordMetadata
 
-from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, given, run, show, text
+from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
 
 
 async def produce(bootstrap: str, topic: str, codec: str) -> None:
-    def answered(key: str, sent: Future[RecordMetadata]) -> None:
+    def on_delivery(key: str, sent: Future[RecordMetadata]) -> None:
         if error := sent.exception():
-            show(key=key, error=repr(error))
+            print_json(key=key, error=repr(error))
         else:
-            show(key=key, partition=sent.result().partition, offset=sent.result().offset)
+            print_json(key=key, partition=sent.result().partition, offset=sent.result().offset)
 
     async with AIOKafkaProducer(
         bootstrap_servers=bootstrap,
@@ -25,7 +25,7 @@ async def produce(bootstrap: str, topic: str, codec: str) -> None:
         enable_idempotence=True,
         max_request_size=REQUEST_BYTES_MAX,
     ) as producer:
-        records = given()
+        records = input_records()
         while record := await asyncio.to_thread(next, records, None):
             key = record.key
             sent = await producer.send(
@@ -36,7 +36,7 @@ async def produce(bootstrap: str, topic: str, codec: str) -> None:
                 value=record.value_bytes(),
                 headers=record.header_list(),
             )
-            sent.add_done_callback(lambda sent, key=key: answered(key, sent))
+            sent.add_done_callback(lambda sent, key=key: on_delivery(key, sent))
 
 
 def consumer(
@@ -53,33 +53,33 @@ def consumer(
 
 
 async def read(bootstrap: str, topic: str, count: int, since: int) -> None:
-    # Without a group it is assigned all partitions.
+    # Without a group, the consumer is assigned all partitions.
     async with consumer(bootstrap, topic, None) as reader:
-        found = await reader.offsets_for_times(dict.fromkeys(reader.assignment(), since))
-        for partition, place in found.items():
-            if place:
-                reader.seek(partition, place.offset)
+        offsets = await reader.offsets_for_times(dict.fromkeys(reader.assignment(), since))
+        for partition, position in offsets.items():
+            if position:
+                reader.seek(partition, position.offset)
             else:
                 await reader.seek_to_end(partition)
-        await show_records(reader, count)
+        await print_records(reader, count)
 
 
 async def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> None:
     async with consumer(bootstrap, topic, group) as reader:
-        await show_records(reader, count)
+        await print_records(reader, count)
         await reader.commit()
 
 
 async def follow(bootstrap: str, topic: str, group: str) -> None:
     async with consumer(bootstrap, topic, group, auto_commit=True) as reader:
-        await show_records(reader, sys.maxsize)
+        await print_records(reader, sys.maxsize)
 
 
-async def show_records(reader: AIOKafkaConsumer, count: int) -> None:
-    """Shows as many records and no more: what is committed then are these."""
+async def print_records(reader: AIOKafkaConsumer, count: int) -> None:
+    """Prints exactly `count` records, so that a following commit covers only those."""
     for _ in range(count):
         record = await reader.getone()
-        show(
+        print_json(
             partition=record.partition,
             offset=record.offset,
             timestamp=record.timestamp,
@@ -95,25 +95,25 @@ async def administer(bootstrap: str, topic: str) -> None:
     try:
         configs = {"max.message.bytes": "2000000"}
         await admin.create_topics([NewTopic(topic, 2, 1, topic_configs=configs)])
-        await show_topic(admin, topic)
-        # It only knows the request that replaces all of them.
+        await print_topic(admin, topic)
+        # This client only supports AlterConfigs, which replaces all settings.
         configs["retention.ms"] = "3600000"
         await admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, topic, configs)])
         await admin.create_partitions({topic: NewPartitions(4)})
-        await show_topic(admin, topic)
+        await print_topic(admin, topic)
         await admin.delete_topics([topic])
-        show(exists=topic in await admin.list_topics())
+        print_json(exists=topic in await admin.list_topics())
     finally:
         await admin.close()
 
 
-async def show_topic(admin: AIOKafkaAdminClient, topic: str) -> None:
+async def print_topic(admin: AIOKafkaAdminClient, topic: str) -> None:
     resource = ConfigResource(ConfigResourceType.TOPIC, topic)
     [described] = await admin.describe_configs([resource])
     configs = described.to_object()["resources"][0]["config_entries"]
     values = {config["config_names"]: config["config_value"] for config in configs}
     [topics] = await admin.describe_topics([topic])
-    show(
+    print_json(
         partitions=len(topics["partitions"]),
         **{name: values[name] for name in ("max.message.bytes", "retention.ms")},
     )
@@ -126,10 +126,10 @@ async def transact(bootstrap: str, topic: str) -> None:
 
 
 run(
-    produce=lambda *words: asyncio.run(produce(*words)),
-    read=lambda *words: asyncio.run(read(*words)),
-    group=lambda *words: asyncio.run(read_in_group(*words)),
-    follow=lambda *words: asyncio.run(follow(*words)),
-    admin=lambda *words: asyncio.run(administer(*words)),
-    transact=lambda *words: asyncio.run(transact(*words)),
+    produce=lambda *args: asyncio.run(produce(*args)),
+    read=lambda *args: asyncio.run(read(*args)),
+    group=lambda *args: asyncio.run(read_in_group(*args)),
+    follow=lambda *args: asyncio.run(follow(*args)),
+    admin=lambda *args: asyncio.run(administer(*args)),
+    transact=lambda *args: asyncio.run(transact(*args)),
 )

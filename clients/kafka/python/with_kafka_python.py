@@ -1,4 +1,4 @@
-"""The steps of ../README.md by kafka-python."""
+"""The steps of ../README.md with kafka-python."""
 
 import sys
 from functools import partial
@@ -7,7 +7,7 @@ from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType
 from kafka.producer.future import RecordMetadata
 
-from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, given, run, show, text
+from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
 
 
 def produce(bootstrap: str, topic: str, codec: str, **settings: int | str) -> None:
@@ -18,13 +18,13 @@ def produce(bootstrap: str, topic: str, codec: str, **settings: int | str) -> No
         **settings,
     )
 
-    def stored(key: str, metadata: RecordMetadata) -> None:
-        show(key=key, partition=metadata.partition, offset=metadata.offset)
+    def on_success(key: str, metadata: RecordMetadata) -> None:
+        print_json(key=key, partition=metadata.partition, offset=metadata.offset)
 
-    def refused(key: str, error: Exception) -> None:
-        show(key=key, error=repr(error))
+    def on_error(key: str, error: Exception) -> None:
+        print_json(key=key, error=repr(error))
 
-    for record in given():
+    for record in input_records():
         sent = producer.send(
             topic,
             partition=record.partition,
@@ -33,8 +33,8 @@ def produce(bootstrap: str, topic: str, codec: str, **settings: int | str) -> No
             value=record.value_bytes(),
             headers=record.header_list(),
         )
-        sent.add_callback(partial(stored, record.key))
-        sent.add_errback(partial(refused, record.key))
+        sent.add_callback(partial(on_success, record.key))
+        sent.add_errback(partial(on_error, record.key))
     producer.flush()
     producer.close()
 
@@ -53,19 +53,19 @@ def read(bootstrap: str, topic: str, count: int, since: int) -> None:
     reader = consumer(bootstrap, None)
     partitions = [TopicPartition(topic, it) for it in reader.partitions_for_topic(topic)]
     reader.assign(partitions)
-    for partition, found in reader.offsets_for_times(dict.fromkeys(partitions, since)).items():
-        if found:
-            reader.seek(partition, found.offset)
+    for partition, position in reader.offsets_for_times(dict.fromkeys(partitions, since)).items():
+        if position:
+            reader.seek(partition, position.offset)
         else:
             reader.seek_to_end(partition)
-    show_records(reader, count)
+    print_records(reader, count)
     reader.close()
 
 
 def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> None:
     reader = consumer(bootstrap, group)
     reader.subscribe([topic])
-    show_records(reader, count)
+    print_records(reader, count)
     reader.commit()
     reader.close()
 
@@ -73,13 +73,13 @@ def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> None:
 def follow(bootstrap: str, topic: str, group: str) -> None:
     reader = consumer(bootstrap, group, auto_commit=True)
     reader.subscribe([topic])
-    show_records(reader, sys.maxsize)
+    print_records(reader, sys.maxsize)
 
 
-def show_records(reader: KafkaConsumer, count: int) -> None:
-    """Shows as many records and no more: what is committed then are these."""
+def print_records(reader: KafkaConsumer, count: int) -> None:
+    """Prints exactly `count` records, so that a following commit covers only those."""
     for _, record in zip(range(count), reader, strict=False):
-        show(
+        print_json(
             partition=record.partition,
             offset=record.offset,
             timestamp=record.timestamp,
@@ -93,21 +93,21 @@ def administer(bootstrap: str, topic: str) -> None:
     admin = KafkaAdminClient(bootstrap_servers=bootstrap)
     configs = {"max.message.bytes": "2000000"}
     admin.create_topics({topic: {"num_partitions": 2, "configs": configs}})
-    show_topic(admin, topic)
+    print_topic(admin, topic)
     hour = {"retention.ms": "3600000"}
     admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, topic, hour)])
     admin.create_partitions({topic: 4})
-    show_topic(admin, topic)
+    print_topic(admin, topic)
     admin.delete_topics([topic])
-    show(exists=topic in admin.list_topics())
+    print_json(exists=topic in admin.list_topics())
     admin.close()
 
 
-def show_topic(admin: KafkaAdminClient, topic: str) -> None:
+def print_topic(admin: KafkaAdminClient, topic: str) -> None:
     names = ["max.message.bytes", "retention.ms"]
     resource = ConfigResource(ConfigResourceType.TOPIC, topic, names)
     configs = admin.describe_configs([resource], config_filter="all")["topic"][topic]
-    show(
+    print_json(
         partitions=len(admin.describe_topics([topic])[0]["partitions"]),
         **{name: configs[name]["value"] for name in names},
     )

@@ -1,4 +1,4 @@
-"""The steps of ../README.md by kcat, which produces, reads, and looks after nothing."""
+"""The steps of ../README.md with kcat, which has no admin operations."""
 
 import json
 import re
@@ -8,28 +8,28 @@ from collections import deque
 from threading import Thread
 from typing import NamedTuple
 
-from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, Given, given, run, show
+from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, InputRecord, input_records, print_json, run
 
 DELIVERED = re.compile(r"% Message delivered to partition (\d+) \(offset (\d+)\)")
 
 
-class Kind(NamedTuple):
-    """What all records have in common that one kcat sends."""
+class SenderKey(NamedTuple):
+    """The properties that are fixed for all records of one kcat process."""
 
     partition: int
     headers: tuple[tuple[str, str], ...]
 
 
 class Sender:
-    """A kcat that sends records of one kind."""
+    """A kcat process that produces the records of one `SenderKey`."""
 
-    def __init__(self, bootstrap: str, topic: str, codec: str, kind: Kind) -> None:
-        # It outlives its connection, takes an empty value for none, and tells of each delivery.
-        partition = str(kind.partition)
+    def __init__(self, bootstrap: str, topic: str, codec: str, sender_key: SenderKey) -> None:
+        # -E survives a lost connection, -Z sends empty values as null, -vvv reports deliveries.
+        partition = str(sender_key.partition)
         command = ["kcat", "-P", "-b", bootstrap, "-t", topic, "-p", partition, "-z", codec]
         command += ["-E", "-K", "\t", "-Z", "-vvv", "-X", "topic.produce.offset.report=true"]
         command += ["-X", f"message.max.bytes={REQUEST_BYTES_MAX}", "-X", "enable.idempotence=true"]
-        for name, value in kind.headers:
+        for name, value in sender_key.headers:
             command += ["-H", f"{name}={value}"]
         self.kcat = subprocess.Popen(
             command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8"
@@ -38,7 +38,7 @@ class Sender:
         self.listener = Thread(target=self.listen)
         self.listener.start()
 
-    def send(self, record: Given) -> None:
+    def send(self, record: InputRecord) -> None:
         assert self.kcat.stdin
         self.keys.append(record.key)
         self.kcat.stdin.write(f"{record.key}\t{record.value or ''}\n")
@@ -49,9 +49,9 @@ class Sender:
         for line in self.kcat.stderr:
             if delivered := DELIVERED.match(line):
                 partition, offset = map(int, delivered.groups())
-                show(key=self.keys.popleft(), partition=partition, offset=offset)
+                print_json(key=self.keys.popleft(), partition=partition, offset=offset)
             elif line.startswith("% Delivery failed"):
-                show(key=self.keys.popleft(), error=line)
+                print_json(key=self.keys.popleft(), error=line)
             else:
                 sys.stderr.write(line)
 
@@ -61,36 +61,36 @@ class Sender:
         self.listener.join()
         status = self.kcat.wait()
         if self.keys:
-            sys.exit(f"kcat has ended with {status}, and {len(self.keys)} records have no answer")
+            sys.exit(f"kcat exited with {status}, leaving {len(self.keys)} records unacknowledged")
 
 
 def produce(bootstrap: str, topic: str, codec: str) -> None:
-    senders: dict[Kind, Sender] = {}
-    for record in given():
-        kind = Kind(record.partition, tuple(record.headers.items()))
-        if kind not in senders:
-            senders[kind] = Sender(bootstrap, topic, codec, kind)
-        senders[kind].send(record)
+    senders: dict[SenderKey, Sender] = {}
+    for record in input_records():
+        sender_key = SenderKey(record.partition, tuple(record.headers.items()))
+        if sender_key not in senders:
+            senders[sender_key] = Sender(bootstrap, topic, codec, sender_key)
+        senders[sender_key].send(record)
     for sender in senders.values():
         sender.finish()
 
 
 def read(bootstrap: str, topic: str, count: int, since: int) -> None:
-    show_records(["-C", "-b", bootstrap, "-t", topic, "-o", f"s@{since}", "-c", str(count)])
+    print_records(["-C", "-b", bootstrap, "-t", topic, "-o", f"s@{since}", "-c", str(count)])
 
 
 def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> None:
     start = ["-X", "auto.offset.reset=earliest", "-c", str(count)]
-    show_records(["-b", bootstrap, *start, "-G", group, topic])
+    print_records(["-b", bootstrap, *start, "-G", group, topic])
 
 
 def follow(bootstrap: str, topic: str, group: str) -> None:
     settings = ["-X", "auto.offset.reset=earliest"]
     settings += ["-X", f"auto.commit.interval.ms={COMMIT_INTERVAL_MS}"]
-    show_records(["-b", bootstrap, *settings, "-G", group, topic])
+    print_records(["-b", bootstrap, *settings, "-G", group, topic])
 
 
-def show_records(arguments: list[str]) -> None:
+def print_records(arguments: list[str]) -> None:
     # Without setpriv, kcat would keep running when this process is killed.
     command = ["setpriv", "--pdeathsig", "KILL", "kcat", "-E", "-J", "-u", "-q", *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, encoding="utf-8") as kcat:
@@ -98,7 +98,7 @@ def show_records(arguments: list[str]) -> None:
         for line in kcat.stdout:
             record = json.loads(line)
             headers = record.get("headers", [])
-            show(
+            print_json(
                 partition=record["partition"],
                 offset=record["offset"],
                 timestamp=record["ts"],
@@ -107,7 +107,7 @@ def show_records(arguments: list[str]) -> None:
                 headers=dict(zip(headers[::2], headers[1::2], strict=True)),
             )
     if kcat.returncode:
-        sys.exit(f"kcat has ended with {kcat.returncode}")
+        sys.exit(f"kcat exited with {kcat.returncode}")
 
 
 def transact(bootstrap: str, topic: str) -> None:

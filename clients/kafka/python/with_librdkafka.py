@@ -1,4 +1,4 @@
-"""The steps of ../README.md by librdkafka, through confluent-kafka."""
+"""The steps of ../README.md with librdkafka, through confluent-kafka."""
 
 import sys
 from threading import Event, Thread
@@ -21,7 +21,7 @@ from confluent_kafka.admin import (
     NewTopic,
 )
 
-from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, given, run, show, text
+from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
 
 
 def produce(bootstrap: str, topic: str, codec: str) -> None:
@@ -34,14 +34,14 @@ def produce(bootstrap: str, topic: str, codec: str) -> None:
         }
     )
 
-    def stored(error: KafkaError | None, message: Message) -> None:
+    def on_delivery(error: KafkaError | None, message: Message) -> None:
         key = text(message.key())
         if error:
-            show(key=key, error=str(error))
+            print_json(key=key, error=str(error))
         else:
-            show(key=key, partition=message.partition(), offset=message.offset())
+            print_json(key=key, partition=message.partition(), offset=message.offset())
 
-    # Answers are handed out by `poll` alone, also while there is nothing to send.
+    # Delivery callbacks run only inside `poll`, so poll even when there is nothing to send.
     ended = Event()
 
     def poll() -> None:
@@ -50,7 +50,7 @@ def produce(bootstrap: str, topic: str, codec: str) -> None:
 
     polling = Thread(target=poll)
     polling.start()
-    for record in given():
+    for record in input_records():
         producer.produce(
             topic,
             partition=record.partition,
@@ -58,7 +58,7 @@ def produce(bootstrap: str, topic: str, codec: str) -> None:
             key=record.key_bytes(),
             value=record.value_bytes(),
             headers={**record.headers},
-            on_delivery=stored,
+            on_delivery=on_delivery,
         )
     producer.flush()
     ended.set()
@@ -82,14 +82,14 @@ def read(bootstrap: str, topic: str, count: int, since: int) -> None:
     partitions = reader.list_topics(topic).topics[topic].partitions
     times = [TopicPartition(topic, partition, since) for partition in partitions]
     reader.assign(reader.offsets_for_times(times))
-    show_records(reader, count)
+    print_records(reader, count)
     reader.close()
 
 
 def read_in_group(bootstrap: str, topic: str, count: int, group: str) -> None:
     reader = consumer(bootstrap, group)
     reader.subscribe([topic])
-    show_records(reader, count)
+    print_records(reader, count)
     reader.commit(asynchronous=False)
     reader.close()
 
@@ -99,18 +99,18 @@ def follow(bootstrap: str, topic: str, group: str) -> None:
     reader.subscribe([topic])
     while True:
         try:
-            show_records(reader, sys.maxsize)
+            print_records(reader, sys.maxsize)
         except KafkaException as error:
             print(error, file=sys.stderr)
 
 
 def headers(message: Message) -> list[tuple[str, bytes]]:
-    """As they are given out, of the types that may be given in."""
+    """Narrows the declared type, which also covers the forms that `produce` accepts."""
     return cast("list[tuple[str, bytes]]", message.headers() or [])
 
 
-def show_records(reader: Consumer, count: int) -> None:
-    """Shows as many records and no more: what is committed then are these."""
+def print_records(reader: Consumer, count: int) -> None:
+    """Prints exactly `count` records, so that a following commit covers only those."""
     while count:
         message = reader.poll()
         if message is None:
@@ -118,7 +118,7 @@ def show_records(reader: Consumer, count: int) -> None:
         if error := message.error():
             raise KafkaException(error)
         count -= 1
-        show(
+        print_json(
             partition=message.partition(),
             offset=message.offset(),
             timestamp=message.timestamp()[1],
@@ -132,21 +132,21 @@ def administer(bootstrap: str, topic: str) -> None:
     admin = AdminClient({"bootstrap.servers": bootstrap})
     config = {"max.message.bytes": "2000000"}
     admin.create_topics([NewTopic(topic, 2, 1, config=config)])[topic].result()
-    show_topic(admin, topic)
+    print_topic(admin, topic)
     hour = ConfigEntry("retention.ms", "3600000", incremental_operation=AlterConfigOpType.SET)
     resource = ConfigResource(ConfigResource.Type.TOPIC, topic, incremental_configs=[hour])
     admin.incremental_alter_configs([resource])[resource].result()
     admin.create_partitions([NewPartitions(topic, 4)])[topic].result()
-    show_topic(admin, topic)
+    print_topic(admin, topic)
     admin.delete_topics([topic])[topic].result()
-    show(exists=topic in admin.list_topics().topics)
+    print_json(exists=topic in admin.list_topics().topics)
 
 
-def show_topic(admin: AdminClient, topic: str) -> None:
+def print_topic(admin: AdminClient, topic: str) -> None:
     resource = ConfigResource(ConfigResource.Type.TOPIC, topic)
     configs = admin.describe_configs([resource])[resource].result()
     names = ("max.message.bytes", "retention.ms")
-    show(
+    print_json(
         partitions=len(admin.list_topics(topic).topics[topic].partitions),
         **{name: configs[name].value for name in names},
     )

@@ -1,7 +1,7 @@
 # The permitted differences from Apache Kafka. docs/clients.md lists them for users.
 # comparison.rs describes the keys of a match, and pattern.rs their syntax. A match that permits nothing fails the test.
 
-- reason: Headwater serves fewer APIs, versions and features, and ApiVersions says so.
+- reason: Headwater serves fewer APIs, versions and features, and reports that in ApiVersions.
   matches:
     - {api: ApiVersions, field: "ApiKeys[*|SupportedFeatures[*|FinalizedFeatures*"}
 
@@ -9,11 +9,11 @@
   matches:
     - {api: InitProducerId, case: "*TransactionalId *", field: ErrorCode, headwater: ErrorCode=53}
 
-- reason: Fetch sessions are declined, as a Kafka with a full session cache declines them.
+- reason: Headwater declines fetch sessions, as Kafka does when its session cache is full.
   matches:
     - {api: Fetch, case: "*SessionEpoch zero", field: SessionId}
 
-- reason: Kafka fails on these values with an internal error, or closes the connection. Headwater serves them, or names the fault.
+- reason: Kafka fails on these values with an internal error, or closes the connection. Headwater serves them, or returns a specific error.
   matches:
     - api: Fetch|ListOffsets
       case: "*IsolationLevel *|*SessionId m*|*MaxBytes minimum|*MaxBytes negative"
@@ -29,7 +29,7 @@
   matches:
     - {api: Produce, case: "*$batch:same-offsets|*$batch:trailing-bytes", headwater: "*ErrorCode=87"}
 
-- reason: A partition that is repeated in a Produce request gets all its batches. Kafka drops all but the last, and reports success.
+- reason: If a Produce request repeats a partition, Headwater appends all its batches. Kafka drops all but the last, and reports success.
   matches:
     - {api: Produce, case: "*TopicData repeated|*PartitionData repeated", field: "*.length|Responses[1].*|*PartitionResponses[1].*"}
 
@@ -63,17 +63,17 @@
   matches:
     - {api: JoinGroup, case: "new member, missing-group: Protocol*", field: then.State, headwater: ErrorCode=23}
 
-- reason: Headwater cannot keep the promise of LogAppendTime, and an automatic unclean election would lose acknowledged records.
+- reason: Headwater cannot provide the semantics of LogAppendTime, and an automatic unclean election would lose acknowledged records.
   matches:
     - {api: CreateTopics, case: "*Value:LogAppendTime}|*unclean.leader.election.enable,Value:true}", headwater: "*ErrorCode=40"}
 
-- reason: CreateTopics returns a setting as it is stored, in the spelling that DescribeConfigs has on both. Kafka echoes the request.
+- reason: CreateTopics returns a setting as it is stored, in the form that DescribeConfigs returns on both systems. Kafka echoes the request.
   matches:
     - api: CreateTopics
       case: "*Value:delete, compact}|*dirty.ratio,*|*Value:False}|*Value:FALSE}|*Value: 1000 }|*Value:+5}"
       field: "*.Value"
 
-- reason: Defaults are Headwater's. Three replicas with a minimum ISR of two survive the loss of a broker, and small segments reach the tier soon.
+- reason: Headwater has its own defaults. Three replicas with a minimum ISR of two survive the loss of a broker, and small segments reach the tier soon.
   matches:
     - api: CreateTopics
       case: "*Topics.Assignments empty|*Topics.ReplicationFactor negative"
@@ -82,7 +82,7 @@
     - {api: DescribeConfigs, case: "broker, *", field: "*[min.insync.replicas]*.Value"}
     - {api: DescribeConfigs, case: "topic, *", field: "*[segment.bytes]*.Value|*[segment.ms].Value"}
 
-- reason: A broker's settings are read-only, because its configuration file is their one source.
+- reason: A broker's settings are read-only, because its configuration file is their only source.
   matches:
     - {api: DescribeConfigs, case: "broker, *", field: "*.ReadOnly"}
 

@@ -81,7 +81,7 @@
       body: {TopicPartitions: [{Topic: $topic, Partitions: [0]}]}
       values:
         /ElectionType: [1]
-      # With a timeout that has passed, Kafka's controller races with its timer.
+      # With an expired timeout, Kafka's controller races with its timer.
       skip: &expired [TimeoutMs zero, TimeoutMs negative, TimeoutMs minimum, TimeoutMs unknown]
 
 - api: ListPartitionReassignments

@@ -1,4 +1,4 @@
-// Command franz-go does the steps of clients/kafka/README.md with twmb/franz-go.
+// Command franz-go runs the steps of clients/kafka/README.md with twmb/franz-go.
 package main
 
 import (
@@ -39,23 +39,23 @@ func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 	)
 	defer kafka.Close()
 	ctx := context.Background()
-	for given := range records {
+	for input := range records {
 		record := &kgo.Record{
 			Topic:     topic,
-			Partition: given.Partition,
-			Timestamp: given.Time(),
-			Key:       []byte(given.Key),
-			Value:     steps.Bytes(given.Value),
+			Partition: input.Partition,
+			Timestamp: input.Time(),
+			Key:       []byte(input.Key),
+			Value:     steps.Bytes(input.Value),
 		}
-		for name, value := range given.Headers {
+		for name, value := range input.Headers {
 			record.Headers = append(record.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
 		}
 		kafka.Produce(ctx, record, func(record *kgo.Record, err error) {
-			stored := steps.Stored{Key: given.Key, Partition: record.Partition, Offset: record.Offset}
+			result := steps.ProduceResult{Key: input.Key, Partition: record.Partition, Offset: record.Offset}
 			if err != nil {
-				stored.Error = err.Error()
+				result.Error = err.Error()
 			}
-			steps.Print(stored)
+			steps.Print(result)
 		})
 	}
 	steps.Check(kafka.Flush(ctx))
@@ -99,7 +99,7 @@ func (c client) Follow(topic, group string) {
 		if err := fetches.Err(); err != nil {
 			log.Print(err)
 		}
-		fetches.EachRecord(show)
+		fetches.EachRecord(printRecord)
 	}
 }
 
@@ -108,14 +108,14 @@ func printRecords(kafka *kgo.Client, count int) []*kgo.Record {
 	for len(read) < count {
 		fetches := kafka.PollRecords(context.Background(), count-len(read))
 		steps.Check(fetches.Err())
-		fetches.EachRecord(show)
+		fetches.EachRecord(printRecord)
 		read = append(read, fetches.Records()...)
 	}
 	return read
 }
 
-func show(record *kgo.Record) {
-	shown := steps.Record{
+func printRecord(record *kgo.Record) {
+	line := steps.Record{
 		Partition: record.Partition,
 		Offset:    record.Offset,
 		Timestamp: record.Timestamp.UnixMilli(),
@@ -124,9 +124,9 @@ func show(record *kgo.Record) {
 		Headers:   map[string]string{},
 	}
 	for _, header := range record.Headers {
-		shown.Headers[header.Key] = string(header.Value)
+		line.Headers[header.Key] = string(header.Value)
 	}
-	steps.Print(shown)
+	steps.Print(line)
 }
 
 func (c client) Admin(topic string) {

@@ -1,4 +1,4 @@
-// Command kafka-go does the steps of clients/kafka/README.md with segmentio/kafka-go.
+// Command kafka-go runs the steps of clients/kafka/README.md with segmentio/kafka-go.
 package main
 
 import (
@@ -30,20 +30,20 @@ func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 		RequiredAcks: kafka.RequireAll,
 		BatchBytes:   steps.RequestBytesMax,
 		BatchTimeout: 10 * time.Millisecond,
-		// By default it gives up after about eight seconds.
+		// By default, retries stop after about eight seconds.
 		MaxAttempts: 100,
 		Async:       true,
-		Completion:  printStored,
+		Completion:  printResults,
 	}
 	steps.Check(writer.Compression.UnmarshalText([]byte(codec)))
-	for given := range records {
+	for input := range records {
 		message := kafka.Message{
-			Time:       given.Time(),
-			Key:        []byte(given.Key),
-			Value:      steps.Bytes(given.Value),
-			WriterData: int(given.Partition),
+			Time:       input.Time(),
+			Key:        []byte(input.Key),
+			Value:      steps.Bytes(input.Value),
+			WriterData: int(input.Partition),
 		}
-		for name, value := range given.Headers {
+		for name, value := range input.Headers {
 			message.Headers = append(message.Headers, kafka.Header{Key: name, Value: []byte(value)})
 		}
 		steps.Check(writer.WriteMessages(context.Background(), message))
@@ -51,13 +51,13 @@ func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 	steps.Check(writer.Close())
 }
 
-func printStored(messages []kafka.Message, err error) {
+func printResults(messages []kafka.Message, err error) {
 	for _, message := range messages {
-		stored := steps.Stored{Key: string(message.Key), Partition: int32(message.Partition), Offset: message.Offset}
+		result := steps.ProduceResult{Key: string(message.Key), Partition: int32(message.Partition), Offset: message.Offset}
 		if err != nil {
-			stored.Error = err.Error()
+			result.Error = err.Error()
 		}
-		steps.Print(stored)
+		steps.Print(result)
 	}
 }
 
@@ -81,7 +81,7 @@ func (c client) Read(topic string, count int, since time.Time) {
 		}()
 	}
 	for range count {
-		show(<-messages)
+		printRecord(<-messages)
 	}
 }
 
@@ -90,7 +90,7 @@ func (c client) Group(topic string, count int, group string) {
 	var read []kafka.Message
 	for range count {
 		message := steps.Must(reader.FetchMessage(ctx))
-		show(message)
+		printRecord(message)
 		read = append(read, message)
 	}
 	steps.Check(reader.CommitMessages(ctx, read...))
@@ -103,13 +103,13 @@ func (c client) Follow(topic, group string) {
 		if message, err := reader.ReadMessage(context.Background()); err != nil {
 			log.Print(err)
 		} else {
-			show(message)
+			printRecord(message)
 		}
 	}
 }
 
-func show(message kafka.Message) {
-	shown := steps.Record{
+func printRecord(message kafka.Message) {
+	line := steps.Record{
 		Partition: int32(message.Partition),
 		Offset:    message.Offset,
 		Timestamp: message.Time.UnixMilli(),
@@ -118,9 +118,9 @@ func show(message kafka.Message) {
 		Headers:   map[string]string{},
 	}
 	for _, header := range message.Headers {
-		shown.Headers[header.Key] = string(header.Value)
+		line.Headers[header.Key] = string(header.Value)
 	}
-	steps.Print(shown)
+	steps.Print(line)
 }
 
 // admin returns a client with an empty metadata cache.

@@ -1,4 +1,4 @@
-// Command sarama does the steps of clients/kafka/README.md with IBM/sarama. It must also build with sarama 1.38.
+// Command sarama runs the steps of clients/kafka/README.md with IBM/sarama. It must also build with sarama 1.38.
 package main
 
 import (
@@ -41,45 +41,45 @@ func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 	config.Producer.Idempotent = sarama.MaxVersion != sarama.V3_3_1_0
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Net.MaxOpenRequests = 1
-	// By default it gives up after less than a second.
+	// By default, retries stop after less than a second.
 	config.Producer.Retry.Max = 100
 	config.Metadata.Retry.Max = 100
 	producer := steps.Must(sarama.NewAsyncProducer(c.bootstrap, config))
-	var unanswered sync.WaitGroup
+	var pending sync.WaitGroup
 	go func() {
-		for stored := range producer.Successes() {
-			steps.Print(steps.Stored{Key: stored.Metadata.(string), Partition: stored.Partition, Offset: stored.Offset})
-			unanswered.Done()
+		for result := range producer.Successes() {
+			steps.Print(steps.ProduceResult{Key: result.Metadata.(string), Partition: result.Partition, Offset: result.Offset})
+			pending.Done()
 		}
 	}()
 	go func() {
-		for refused := range producer.Errors() {
-			steps.Print(steps.Stored{Key: refused.Msg.Metadata.(string), Error: refused.Err.Error()})
-			unanswered.Done()
+		for failure := range producer.Errors() {
+			steps.Print(steps.ProduceResult{Key: failure.Msg.Metadata.(string), Error: failure.Err.Error()})
+			pending.Done()
 		}
 	}()
-	for given := range records {
-		unanswered.Add(1)
-		producer.Input() <- message(topic, given)
+	for input := range records {
+		pending.Add(1)
+		producer.Input() <- message(topic, input)
 	}
-	// Closed before, it would not send again what has failed.
-	unanswered.Wait()
+	// Closing earlier would stop the retries of failed records.
+	pending.Wait()
 	steps.Check(producer.Close())
 }
 
-func message(topic string, given steps.Record) *sarama.ProducerMessage {
+func message(topic string, input steps.Record) *sarama.ProducerMessage {
 	message := &sarama.ProducerMessage{
 		Topic:     topic,
-		Partition: given.Partition,
-		Timestamp: given.Time(),
-		Key:       sarama.StringEncoder(given.Key),
-		Metadata:  given.Key,
+		Partition: input.Partition,
+		Timestamp: input.Time(),
+		Key:       sarama.StringEncoder(input.Key),
+		Metadata:  input.Key,
 	}
 	// Without an encoder the value is null.
-	if given.Value != nil {
-		message.Value = sarama.StringEncoder(*given.Value)
+	if input.Value != nil {
+		message.Value = sarama.StringEncoder(*input.Value)
 	}
-	for name, value := range given.Headers {
+	for name, value := range input.Headers {
 		message.Headers = append(message.Headers, sarama.RecordHeader{Key: []byte(name), Value: []byte(value)})
 	}
 	return message
@@ -120,18 +120,18 @@ func (c client) Read(topic string, count int, since time.Time) {
 		}()
 	}
 	for range count {
-		show(<-messages)
+		printRecord(<-messages)
 	}
 }
 
 func (c client) Group(topic string, count int, group string) {
 	consumer := steps.Must(sarama.NewConsumerGroup(c.bootstrap, group, c.config))
 	ctx, leave := context.WithCancel(context.Background())
-	reading := &member{leave: leave}
-	reading.left.Store(int64(count))
-	// It returns whenever partitions move.
+	handler := &member{leave: leave}
+	handler.remaining.Store(int64(count))
+	// Consume returns at every rebalance.
 	for ctx.Err() == nil {
-		steps.Check(consumer.Consume(ctx, []string{topic}, reading))
+		steps.Check(consumer.Consume(ctx, []string{topic}, handler))
 	}
 	steps.Check(consumer.Close())
 }
@@ -155,40 +155,40 @@ func (follower) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
 func (follower) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
 	for message := range claim.Messages() {
-		show(message)
+		printRecord(message)
 		session.MarkMessage(message, "")
 	}
 	return nil
 }
 
-// member leaves a group once it has read as many records as were left.
+// member leaves the group after it has read the requested number of records.
 type member struct {
-	left  atomic.Int64
-	leave context.CancelFunc
+	remaining atomic.Int64
+	leave     context.CancelFunc
 }
 
 func (*member) Setup(sarama.ConsumerGroupSession) error   { return nil }
 func (*member) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
-// ConsumeClaim reads one partition; others are read at the same time.
+// ConsumeClaim reads one partition. It runs concurrently for all assigned partitions.
 func (m *member) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
 	for message := range claim.Messages() {
-		left := m.left.Add(-1)
-		if left < 0 {
+		remaining := m.remaining.Add(-1)
+		if remaining < 0 {
 			break
 		}
-		show(message)
+		printRecord(message)
 		session.MarkMessage(message, "")
 		session.Commit()
-		if left == 0 {
+		if remaining == 0 {
 			m.leave()
 		}
 	}
 	return nil
 }
 
-func show(message *sarama.ConsumerMessage) {
-	shown := steps.Record{
+func printRecord(message *sarama.ConsumerMessage) {
+	line := steps.Record{
 		Partition: message.Partition,
 		Offset:    message.Offset,
 		Timestamp: message.Timestamp.UnixMilli(),
@@ -197,9 +197,9 @@ func show(message *sarama.ConsumerMessage) {
 		Headers:   map[string]string{},
 	}
 	for _, header := range message.Headers {
-		shown.Headers[string(header.Key)] = string(header.Value)
+		line.Headers[string(header.Key)] = string(header.Value)
 	}
-	steps.Print(shown)
+	steps.Print(line)
 }
 
 func (c client) Admin(topic string) {

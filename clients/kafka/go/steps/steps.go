@@ -1,4 +1,4 @@
-// Package steps holds what the Go clients share: the words they are started with, and the lines they read and print.
+// Package steps provides the command-line parsing and the JSON input and output that the Go clients share.
 package steps
 
 import (
@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// RequestBytesMax leaves room for a record of 1 MiB.
+// RequestBytesMax is large enough for a record of 1 MiB.
 const RequestBytesMax = 2 << 20
 
-// CommitInterval is the pause between automatic commits.
+// CommitInterval is the interval between automatic commits.
 const CommitInterval = 200 * time.Millisecond
 
-// Record is a record as it comes in, and as it is shown.
+// Record is the JSON form of a record, on both input and output.
 type Record struct {
 	Partition int32             `json:"partition"`
 	Offset    int64             `json:"offset"`
@@ -30,7 +30,7 @@ type Record struct {
 	Headers   map[string]string `json:"headers"`
 }
 
-// Time is when the record was made. Zero leaves that to the client.
+// Time returns the record's timestamp. The zero time lets the client library choose one.
 func (record Record) Time() time.Time {
 	if record.Timestamp == 0 {
 		return time.Time{}
@@ -38,29 +38,29 @@ func (record Record) Time() time.Time {
 	return time.UnixMilli(record.Timestamp)
 }
 
-// Stored says what became of a record that was sent.
-type Stored struct {
+// ProduceResult is the result of producing a record.
+type ProduceResult struct {
 	Key       string `json:"key"`
 	Partition int32  `json:"partition"`
 	Offset    int64  `json:"offset"`
 	Error     string `json:"error,omitempty"`
 }
 
-// Topic is what an admin client sees of a topic.
+// Topic is a topic as described by an admin client.
 type Topic struct {
 	Partitions      int    `json:"partitions"`
 	MaxMessageBytes string `json:"max.message.bytes"`
 	RetentionMs     string `json:"retention.ms"`
 }
 
-// Exists says whether a topic is listed.
+// Exists reports whether a topic is listed.
 type Exists struct {
 	Exists bool `json:"exists"`
 }
 
-// Client does the steps of clients/kafka/README.md.
+// Client runs the steps of clients/kafka/README.md.
 type Client interface {
-	// Produce sends records as long as there are any, without waiting for the answers.
+	// Produce sends all records asynchronously, without waiting for each acknowledgement.
 	Produce(topic, codec string, records iter.Seq[Record])
 	Read(topic string, count int, since time.Time)
 	Group(topic string, count int, group string)
@@ -73,20 +73,20 @@ type transactional interface {
 	Transact(topic string) error
 }
 
-// Run does the step that the program was started for: BOOTSTRAP STEP TOPIC ...
+// Run runs the step specified on the command line: BOOTSTRAP STEP TOPIC ...
 func Run(connect func(bootstrap []string) Client) {
 	log.SetFlags(0)
-	client, step, topic, more := connect(strings.Split(os.Args[1], ",")), os.Args[2], os.Args[3], os.Args[4:]
+	client, step, topic, args := connect(strings.Split(os.Args[1], ",")), os.Args[2], os.Args[3], os.Args[4:]
 	switch step {
 	case "produce":
-		client.Produce(topic, more[0], given)
+		client.Produce(topic, args[0], inputRecords)
 	case "read":
-		since := Must(strconv.ParseInt(more[1], 10, 64))
-		client.Read(topic, Must(strconv.Atoi(more[0])), time.UnixMilli(since))
+		since := Must(strconv.ParseInt(args[1], 10, 64))
+		client.Read(topic, Must(strconv.Atoi(args[0])), time.UnixMilli(since))
 	case "group":
-		client.Group(topic, Must(strconv.Atoi(more[0])), more[1])
+		client.Group(topic, Must(strconv.Atoi(args[0])), args[1])
 	case "follow":
-		client.Follow(topic, more[0])
+		client.Follow(topic, args[0])
 	case "admin":
 		client.Admin(topic)
 	case "transact":
@@ -94,25 +94,25 @@ func Run(connect func(bootstrap []string) Client) {
 			Print(map[string]string{"error": err.Error()})
 		}
 	default:
-		log.Fatalf("no such step: %s", step)
+		log.Fatalf("unknown step: %s", step)
 	}
 }
 
-// Check ends the program if something has failed.
+// Check exits the program if err is not nil.
 func Check(err error) {
 	if err != nil {
 		log.Fatal(err)
 	}
 }
 
-// Must returns a value, or ends the program if there is none.
+// Must returns value, or exits the program if err is not nil.
 func Must[T any](value T, err error) T {
 	Check(err)
 	return value
 }
 
-// given reads records from standard input.
-func given(yield func(Record) bool) {
+// inputRecords reads records from standard input.
+func inputRecords(yield func(Record) bool) {
 	input := json.NewDecoder(os.Stdin)
 	for {
 		var record Record
@@ -136,7 +136,7 @@ func Print(line any) {
 	Check(json.NewEncoder(os.Stdout).Encode(line))
 }
 
-// Text is nil for nil, which a string would not be.
+// Text converts bytes to a string, and preserves nil.
 func Text(bytes []byte) *string {
 	if bytes == nil {
 		return nil
@@ -145,7 +145,7 @@ func Text(bytes []byte) *string {
 	return &text
 }
 
-// Bytes is the opposite of Text.
+// Bytes is the inverse of Text.
 func Bytes(text *string) []byte {
 	if text == nil {
 		return nil

@@ -23,19 +23,19 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * What Apache's own tools cannot do: an open-loop load with several tailing readers, one record at a time with
- * percentiles, and reading everything back to see that it is all there. Prints one line of JSON.
+ * Workloads that Apache Kafka's tools lack: an open-loop load with several tailing consumers, synchronous sends with
+ * latency percentiles, and a read-back that checks for missing records. Prints one line of JSON.
  *
  * <p>Arguments: a command, then pairs of name and value.
  */
 public final class Load {
-  /** Sequence number, and when it was due. */
+  /** Sequence number and scheduled send time. */
   private static final int STAMP_BYTES = 16;
 
   private static final int CRC_BYTES = 4;
 
-  /** Records that have not come back by then, after the last was sent, are lost. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /** Outstanding records count as lost if none arrives for this long. */
+  private static final Duration RECEIVE_TIMEOUT = Duration.ofSeconds(30);
 
   private final Map<String, String> arguments;
 
@@ -43,20 +43,20 @@ public final class Load {
     this.arguments = arguments;
   }
 
-  public static void main(String[] words) throws Exception {
+  public static void main(String[] args) throws Exception {
     Map<String, String> arguments = new HashMap<>();
-    for (int i = 1; i + 1 < words.length; i += 2) {
-      arguments.put(words[i], words[i + 1]);
+    for (int i = 1; i + 1 < args.length; i += 2) {
+      arguments.put(args[i], args[i + 1]);
     }
     Load load = new Load(arguments);
-    switch (words[0]) {
+    switch (args[0]) {
       case "count" -> load.count();
       case "create" -> load.create();
       case "one-at-a-time" -> load.oneAtATime();
       case "paced" -> load.paced();
       case "probe" -> load.probe();
       case "verify" -> load.verify();
-      default -> throw new IllegalArgumentException(words[0]);
+      default -> throw new IllegalArgumentException(args[0]);
     }
   }
 
@@ -108,22 +108,22 @@ public final class Load {
       configs.put("flush.messages", arguments.get("flush-messages"));
     }
     try (Admin admin = Admin.create(common())) {
-      // As many replicas as the brokers have for a default.
+      // Use the brokers' default replication factor.
       NewTopic topic = new NewTopic(topic(), Optional.of(number("partitions")), Optional.empty()).configs(configs);
       admin.createTopics(List.of(topic)).all().get();
     }
-    // A thousand partitions are there some seconds later. A producer that sends to them before has been seen to wait in
-    // `close` for ever, with batches left that it had to send again.
+    // Creating a thousand partitions takes several seconds. A producer that starts earlier has been seen to hang in
+    // `close`, with batches waiting for a retry.
     probe();
   }
 
-  /** Waits until the broker knows where every partition ends. */
+  /** Waits until the end offset of every partition is available. */
   private void probe() {
     consumer(false).close();
     System.out.println("{}");
   }
 
-  /** How many records there are. */
+  /** Prints the number of records in the topic. */
   private void count() {
     try (KafkaConsumer<byte[], byte[]> consumer = consumer(true)) {
       long count = consumer.endOffsets(consumer.assignment()).values().stream().mapToLong(Long::longValue).sum();
@@ -131,7 +131,7 @@ public final class Load {
     }
   }
 
-  /** Each record is sent when the one before is acknowledged. */
+  /** Sends each record after the previous one is acknowledged. */
   private void oneAtATime() throws Exception {
     int records = number("records");
     int warmUp = number("warm-up");
@@ -153,7 +153,7 @@ public final class Load {
     report(records, System.nanoTime() - start, latencies);
   }
 
-  /** Records that are due at stated times, and readers at the end of the log. */
+  /** Produces on a fixed schedule, while consumers tail the log. */
   private void paced() throws Exception {
     int records = number("records");
     int warmUp = number("warm-up");
@@ -162,13 +162,13 @@ public final class Load {
     CountDownLatch ready = new CountDownLatch(readers);
     AtomicReference<Throwable> failure = new AtomicReference<>();
     List<Thread> threads = new ArrayList<>();
-    for (long[] own : latencies) {
+    for (long[] readerLatencies : latencies) {
       Thread thread =
           new Thread(
               () -> {
                 try (KafkaConsumer<byte[], byte[]> consumer = consumer(false)) {
                   ready.countDown();
-                  tail(consumer, warmUp, own);
+                  tail(consumer, warmUp, readerLatencies);
                 } catch (Throwable error) {
                   failure.set(error);
                   ready.countDown();
@@ -207,31 +207,31 @@ public final class Load {
     report(records, elapsed, Arrays.stream(latencies).flatMapToLong(Arrays::stream).toArray());
   }
 
-  /** Reads until all records were seen, once each and unharmed. */
+  /** Reads all records, and checks that each arrives once and intact. */
   private void tail(KafkaConsumer<byte[], byte[]> consumer, int warmUp, long[] latencies) {
-    int left = warmUp + latencies.length;
-    boolean[] seen = new boolean[left];
+    int remaining = warmUp + latencies.length;
+    boolean[] seen = new boolean[remaining];
     Map<Integer, Long> next = new HashMap<>();
     long deadline = Long.MAX_VALUE;
-    while (0 < left) {
+    while (0 < remaining) {
       var records = consumer.poll(Duration.ofMillis(100));
       long now = System.nanoTime();
       if (!records.isEmpty()) {
-        deadline = now + PATIENCE.toNanos();
+        deadline = now + RECEIVE_TIMEOUT.toNanos();
       } else if (deadline < now) {
-        throw new IllegalStateException(left + " records did not come back");
+        throw new IllegalStateException(remaining + " records were not received");
       }
       for (ConsumerRecord<byte[], byte[]> record : records) {
-        Long wanted = next.put(record.partition(), record.offset() + 1);
+        Long expected = next.put(record.partition(), record.offset() + 1);
         ByteBuffer value = ByteBuffer.wrap(record.value());
         int index = (int) value.getLong();
         long due = value.getLong();
-        boolean contiguous = wanted == null || wanted == record.offset();
+        boolean contiguous = expected == null || expected == record.offset();
         if (!contiguous || seen[index] || crc(record.value()) != value.getInt(value.limit() - CRC_BYTES)) {
-          throw new IllegalStateException("record " + index + " is not as it was sent");
+          throw new IllegalStateException("record " + index + " is corrupt, duplicated or out of order");
         }
         seen[index] = true;
-        left--;
+        remaining--;
         if (warmUp <= index) {
           latencies[index - warmUp] = now - due;
         }
@@ -239,32 +239,32 @@ public final class Load {
     }
   }
 
-  /** Reads everything, and deletes the topic if so asked. The client checks the CRC of each batch. */
+  /** Reads the whole topic, and deletes it if requested. The client checks the CRC of each batch. */
   private void verify() throws Exception {
-    long wanted = Long.parseLong(arguments.get("records"));
+    long expected = Long.parseLong(arguments.get("records"));
     long count = 0;
     try (KafkaConsumer<byte[], byte[]> consumer = consumer(true)) {
       Map<TopicPartition, Long> ends = consumer.endOffsets(consumer.assignment());
-      long there = ends.values().stream().mapToLong(Long::longValue).sum();
-      if (there != wanted) {
-        throw new IllegalStateException(there + " of " + wanted + " records are there");
+      long stored = ends.values().stream().mapToLong(Long::longValue).sum();
+      if (stored != expected) {
+        throw new IllegalStateException("found " + stored + " of " + expected + " records");
       }
       Map<Integer, Long> next = new HashMap<>();
-      long deadline = System.nanoTime() + PATIENCE.toNanos();
-      while (count < wanted) {
+      long deadline = System.nanoTime() + RECEIVE_TIMEOUT.toNanos();
+      while (count < expected) {
         for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
           if (record.offset() != next.getOrDefault(record.partition(), 0L)) {
-            throw new IllegalStateException("offset " + record.offset() + " is out of turn");
+            throw new IllegalStateException("offset " + record.offset() + " is out of order");
           }
           if (record.serializedValueSize() != number("record-bytes")) {
-            throw new IllegalStateException("offset " + record.offset() + " has another size");
+            throw new IllegalStateException("offset " + record.offset() + " has the wrong size");
           }
           next.put(record.partition(), record.offset() + 1);
           count++;
-          deadline = System.nanoTime() + PATIENCE.toNanos();
+          deadline = System.nanoTime() + RECEIVE_TIMEOUT.toNanos();
         }
         if (deadline < System.nanoTime()) {
-          throw new IllegalStateException(count + " of " + wanted + " records were read");
+          throw new IllegalStateException(count + " of " + expected + " records were read");
         }
       }
     }
@@ -276,7 +276,7 @@ public final class Load {
     System.out.println("{\"records\":" + count + "}");
   }
 
-  /** Stamp, bytes that do not compress, CRC-32C of both. */
+  /** Returns a record value: the stamp, incompressible bytes, and a CRC-32C of both. */
   private static byte[] value(long index, long due, int size) {
     byte[] bytes = new byte[Math.max(size, STAMP_BYTES + CRC_BYTES)];
     ByteBuffer value = ByteBuffer.wrap(bytes).putLong(index).putLong(due);

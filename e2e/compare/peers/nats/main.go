@@ -1,5 +1,5 @@
-// What the nats command cannot do: an open-loop load with several tailing readers, and reading everything back to see
-// that it is all there. Prints one line of JSON.
+// Workloads that the nats command lacks: an open-loop load with several tailing consumers, and a read-back that checks
+// for missing records. Prints one line of JSON.
 //
 // Arguments: a command, then flags.
 package main
@@ -21,11 +21,11 @@ import (
 )
 
 const (
-	stampBytes = 16 // sequence number, and when it was due
+	stampBytes = 16 // sequence number and scheduled send time
 	crcBytes   = 4
-	// Records that have not come back by then, after the last was sent, are lost.
-	patience = 30 * time.Second
-	// Enough never to wait where the server keeps up.
+	// Records that are not received within this time after the last send count as lost.
+	receiveTimeout = 30 * time.Second
+	// High enough that publishing never blocks while the server keeps up.
 	pendingMax = 4096
 )
 
@@ -48,12 +48,12 @@ func main() {
 	server := flags.String("server", "", "host and port")
 	var l load
 	flags.StringVar(&l.stream, "stream", "", "stream, and its subject")
-	flags.IntVar(&l.records, "records", 0, "records to count")
-	flags.IntVar(&l.warmUp, "warm-up", 0, "records before those")
-	flags.IntVar(&l.recordBytes, "record-bytes", 1024, "bytes of a record")
-	flags.Float64Var(&l.rate, "rate", 1000, "records a second")
-	flags.IntVar(&l.readers, "readers", 1, "readers at the end of the stream")
-	flags.IntVar(&l.streams, "streams", 1, "streams to create; the first has the name, the others a number too")
+	flags.IntVar(&l.records, "records", 0, "records to measure")
+	flags.IntVar(&l.warmUp, "warm-up", 0, "unmeasured records to send first")
+	flags.IntVar(&l.recordBytes, "record-bytes", 1024, "record size in bytes")
+	flags.Float64Var(&l.rate, "rate", 1000, "records per second")
+	flags.IntVar(&l.readers, "readers", 1, "tailing consumers")
+	flags.IntVar(&l.streams, "streams", 1, "streams to create; all but the first get a numeric suffix")
 	flags.BoolVar(&l.remove, "delete", false, "delete the stream afterwards")
 	must(flags.Parse(os.Args[2:]))
 
@@ -86,7 +86,7 @@ func jetStream(connection *nats.Conn) jetstream.JetStream {
 	return js
 }
 
-// Streams whose subjects are their names and whatever is below.
+// create creates streams. Each captures the subject with its name, and all subjects below that.
 func (l *load) create() {
 	for number := range l.streams {
 		name := l.stream
@@ -103,7 +103,7 @@ func (l *load) create() {
 	fmt.Println("{}")
 }
 
-// Records that are due at stated times, and readers at the end of the stream, a connection each.
+// paced publishes on a fixed schedule, while consumers tail the stream on one connection each.
 func (l *load) paced(server string) {
 	all := make([][]int64, l.readers)
 	done := make(chan struct{})
@@ -127,15 +127,15 @@ func (l *load) paced(server string) {
 	for range all {
 		select {
 		case <-done:
-		case <-time.After(patience):
-			log.Fatal("not every record came back")
+		case <-time.After(receiveTimeout):
+			log.Fatal("timed out waiting for the consumers to receive all records")
 		}
 	}
 	elapsed := time.Since(start) - time.Duration(float64(l.warmUp)*interval)
 	report(l.records, elapsed, slices.Concat(all...))
 }
 
-// Reads until all records were seen, in order and unharmed; says when each came, in nanoseconds after it was due.
+// tail checks the order and checksum of every record, and stores its latency in nanoseconds from the scheduled send time.
 func (l *load) tail(js jetstream.JetStream, latencies *[]int64, done chan<- struct{}) {
 	ctx := context.Background()
 	consumer, err := js.OrderedConsumer(ctx, l.stream, jetstream.OrderedConsumerConfig{
@@ -152,7 +152,7 @@ func (l *load) tail(js jetstream.JetStream, latencies *[]int64, done chan<- stru
 		due := time.Duration(binary.BigEndian.Uint64(data[8:]))
 		contiguous := last == 0 || metadata.Sequence.Stream == last+1
 		if index != next || !contiguous || crc(data) != binary.BigEndian.Uint32(data[len(data)-crcBytes:]) {
-			log.Fatalf("record %d is not as it was sent", index)
+			log.Fatalf("record %d is corrupt or out of order", index)
 		}
 		next, last = next+1, metadata.Sequence.Stream
 		if l.warmUp <= index {
@@ -165,7 +165,7 @@ func (l *load) tail(js jetstream.JetStream, latencies *[]int64, done chan<- stru
 	must(err)
 }
 
-// Reads everything, and deletes the stream if so asked.
+// verify reads the whole stream, and deletes it if requested.
 func (l *load) verify() {
 	ctx := context.Background()
 	stream, err := l.js.Stream(ctx, l.stream)
@@ -173,7 +173,7 @@ func (l *load) verify() {
 	info, err := stream.Info(ctx)
 	must(err)
 	if int(info.State.Msgs) != l.records || info.State.NumDeleted != 0 {
-		log.Fatalf("%d of %d records are there", info.State.Msgs, l.records)
+		log.Fatalf("found %d of %d records", info.State.Msgs, l.records)
 	}
 	consumer, err := stream.OrderedConsumer(ctx, jetstream.OrderedConsumerConfig{})
 	must(err)
@@ -182,7 +182,7 @@ func (l *load) verify() {
 		metadata, err := message.Metadata()
 		must(err)
 		if metadata.Sequence.Stream != next || len(message.Data()) != l.recordBytes {
-			log.Fatalf("sequence %d is out of turn, or has another size", metadata.Sequence.Stream)
+			log.Fatalf("sequence %d is out of order or has the wrong size", metadata.Sequence.Stream)
 		}
 		if next++; int(next) == l.records+1 {
 			close(done)
@@ -192,7 +192,7 @@ func (l *load) verify() {
 	select {
 	case <-done:
 	case <-time.After(5 * time.Minute):
-		log.Fatal("not every record was read")
+		log.Fatal("timed out reading the stream")
 	}
 	if l.remove {
 		must(l.js.DeleteStream(ctx, l.stream))
@@ -200,10 +200,10 @@ func (l *load) verify() {
 	fmt.Printf("{\"records\":%d}\n", next-1)
 }
 
-// What due times count from.
+// origin is the reference point of scheduled send times.
 var origin = time.Now()
 
-// Stamp, bytes that do not compress, CRC-32C of both.
+// value returns a record: the stamp, incompressible bytes, and a CRC-32C of both.
 func value(index int, due time.Time, size int) []byte {
 	bytes := make([]byte, max(size, stampBytes+crcBytes))
 	binary.BigEndian.PutUint64(bytes, uint64(index))

@@ -30,20 +30,20 @@ import org.apache.kafka.common.record.RecordBatch;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.utils.Utils;
 
-/** Writes record batches with Apache's own client, and checks batches of others with it. */
+/** Writes record batches with Apache Kafka's Java client, and uses it to verify batches from other writers. */
 public final class KafkaVectors {
     private static final ObjectMapper JSON = new ObjectMapper()
         .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
         .setSerializationInclusion(JsonInclude.Include.ALWAYS);
 
-    /** Everything in a directory's vectors.json. */
+    /** The content of a directory's vectors.json. */
     record Vectors(
         String madeBy,
         Map<String, List<RecordVector>> records,
         List<BatchVector> batches,
         List<PartitionVector> partitions) {}
 
-    /** One file with one batch, and what its header says. `records` names a list of records. */
+    /** A file with one batch, and the batch's header fields. `records` is a key of `Vectors.records`. */
     record BatchVector(
         String file,
         String compression,
@@ -121,7 +121,7 @@ public final class KafkaVectors {
         return records;
     }
 
-    /** Larger than the blocks of every codec, and one that no codec can shrink. */
+    /** One record larger than every codec's block size, and one incompressible record. */
     private static List<RecordVector> large() {
         byte[] noise = new byte[1500];
         new Random(7).nextBytes(noise);
@@ -146,7 +146,7 @@ public final class KafkaVectors {
             RecordBatch.NO_SEQUENCE, false, RecordBatch.NO_PARTITION_LEADER_EPOCH));
     }
 
-    /** The highest level: its frame asks for a window of 128 MiB. */
+    /** The highest zstd level, whose frame declares a window of 128 MiB. */
     private static BatchVector widestWindow(Path dir, List<RecordVector> records) throws IOException {
         return finish(dir, "large-zstd-22", "large", records, builder(Compression.zstd().level(22).build(),
             TimestampType.CREATE_TIME, 0, RecordBatch.NO_TIMESTAMP, RecordBatch.NO_PRODUCER_ID,
@@ -154,7 +154,7 @@ public final class KafkaVectors {
             RecordBatch.NO_PARTITION_LEADER_EPOCH));
     }
 
-    /** Sequence numbers wrap from the largest to 0 inside the batch. */
+    /** Sequence numbers wrap from the maximum to 0 inside the batch. */
     private static BatchVector idempotent(Path dir, List<RecordVector> records) throws IOException {
         return finish(dir, "idempotent", "corners", records, builder(Compression.zstd().build(),
             TimestampType.CREATE_TIME, 1L << 40, RecordBatch.NO_TIMESTAMP, 4711, (short) 3,
@@ -229,30 +229,30 @@ public final class KafkaVectors {
         return vectors;
     }
 
-    /** Reads every batch of the directory and compares all that its JSON says; throws at the first difference. */
+    /** Compares every batch in the directory with vectors.json. Throws at the first difference. */
     private static void verify(Path dir) throws IOException {
         Vectors vectors = JSON.readValue(dir.resolve("vectors.json").toFile(), Vectors.class);
         for (BatchVector expected : vectors.batches) {
             RecordBatch batch = onlyBatch(Files.readAllBytes(dir.resolve(expected.file)));
-            same(expected.file, expected, header(expected.file, expected.records, batch));
+            assertEqual(expected.file, expected, header(expected.file, expected.records, batch));
             List<RecordVector> records = new ArrayList<>();
             long offset = expected.baseOffset;
             for (Record record : batch) {
                 record.ensureValid();
-                same(expected.file + " offset", offset++, record.offset());
+                assertEqual(expected.file + " offset", offset++, record.offset());
                 records.add(read(record));
             }
-            List<RecordVector> wanted = vectors.records.get(expected.records).stream()
+            List<RecordVector> expectedRecords = vectors.records.get(expected.records).stream()
                 .map(record -> expanded(record, expected))
                 .toList();
-            same(expected.file + " record count", wanted.size(), records.size());
-            for (int i = 0; i < wanted.size(); i++) {
-                same(expected.file + " record " + i, wanted.get(i), records.get(i));
+            assertEqual(expected.file + " record count", expectedRecords.size(), records.size());
+            for (int i = 0; i < expectedRecords.size(); i++) {
+                assertEqual(expected.file + " record " + i, expectedRecords.get(i), records.get(i));
             }
         }
         for (PartitionVector expected : vectors.partitions) {
             byte[] key = bytes(expected.key);
-            same("partition of " + expected.key, expected.partition,
+            assertEqual("partition of " + expected.key, expected.partition,
                 BuiltInPartitioner.partitionForKey(key, expected.partitions));
         }
         System.out.printf("verified %d batches and %d partitions%n",
@@ -268,7 +268,7 @@ public final class KafkaVectors {
             hex(Utils.toNullableArray(record.value())), headers);
     }
 
-    /** The record as a reader sees it: repetitions written out, the append time in place of its own. */
+    /** The record as a consumer sees it, with repetitions expanded and any log append time as its timestamp. */
     private static RecordVector expanded(RecordVector record, BatchVector batch) {
         long timestamp = batch.appendTime ? batch.maxTimestampMs : record.timestampMs;
         return new RecordVector(timestamp, hex(bytes(record.key)), hex(bytes(record.value)), record.headers);
@@ -277,16 +277,16 @@ public final class KafkaVectors {
     private static RecordBatch onlyBatch(byte[] bytes) {
         List<MutableRecordBatch> batches = new ArrayList<>();
         MemoryRecords.readableRecords(ByteBuffer.wrap(bytes)).batches().forEach(batches::add);
-        same("batches in a file", 1, batches.size());
+        assertEqual("batches in a file", 1, batches.size());
         RecordBatch batch = batches.get(0);
         batch.ensureValid();
-        same("batch size", bytes.length, batch.sizeInBytes());
+        assertEqual("batch size", bytes.length, batch.sizeInBytes());
         return batch;
     }
 
-    private static void same(String what, Object expected, Object got) {
+    private static void assertEqual(String label, Object expected, Object got) {
         if (!expected.equals(got)) {
-            throw new AssertionError(what + ": expected " + expected + ", got " + got);
+            throw new AssertionError(label + ": expected " + expected + ", got " + got);
         }
     }
 

@@ -33,20 +33,19 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Apache's own client doing the steps of clients/kafka/README.md. */
+/** Runs the steps of clients/kafka/README.md with Apache Kafka's Java client. */
 public final class KafkaClient {
-    /** Room for a record of 1 MiB. */
+    /** Large enough for a record of 1 MiB. */
     private static final int REQUEST_BYTES_MAX = 2 << 20;
 
-    /** The pause between automatic commits. */
     private static final int COMMIT_INTERVAL_MS = 200;
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final PrintStream OUT =
             new PrintStream(new FileOutputStream(FileDescriptor.out), true, UTF_8);
 
-    /** A record as it comes in. */
-    record Given(
+    /** A record to produce, read from standard input. */
+    record InputRecord(
             int partition, Long timestamp, String key, String value, Map<String, String> headers) {}
 
     private final Map<String, Object> settings;
@@ -65,29 +64,29 @@ public final class KafkaClient {
             case "follow" -> client.follow(topic, arguments[3]);
             case "admin" -> client.admin(topic);
             case "transact" -> client.transact(topic);
-            default -> throw new IllegalArgumentException("no such step: " + arguments[1]);
+            default -> throw new IllegalArgumentException("unknown step: " + arguments[1]);
         }
     }
 
     private void produce(String topic, String codec) throws IOException {
-        var all = new HashMap<>(settings);
-        all.put("compression.type", codec);
-        all.put("max.request.size", REQUEST_BYTES_MAX);
-        try (var producer = new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
+        var config = new HashMap<>(settings);
+        config.put("compression.type", codec);
+        config.put("max.request.size", REQUEST_BYTES_MAX);
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
                 var input = new BufferedReader(new InputStreamReader(System.in, UTF_8))) {
             for (String line = input.readLine(); line != null; line = input.readLine()) {
-                var given = JSON.readValue(line, Given.class);
+                var source = JSON.readValue(line, InputRecord.class);
                 var record =
                         new ProducerRecord<>(
-                                topic, given.partition, given.timestamp, given.key, given.value);
-                given.headers.forEach((name, value) -> record.headers().add(name, value.getBytes(UTF_8)));
+                                topic, source.partition, source.timestamp, source.key, source.value);
+                source.headers.forEach((name, value) -> record.headers().add(name, value.getBytes(UTF_8)));
                 producer.send(
                         record,
-                        (stored, error) -> {
+                        (metadata, error) -> {
                             if (error == null) {
-                                print(Map.of("key", given.key, "partition", stored.partition(), "offset", stored.offset()));
+                                print(Map.of("key", source.key, "partition", metadata.partition(), "offset", metadata.offset()));
                             } else {
-                                print(Map.of("key", given.key, "error", error.toString()));
+                                print(Map.of("key", source.key, "error", error.toString()));
                             }
                         });
             }
@@ -95,9 +94,9 @@ public final class KafkaClient {
     }
 
     private void transact(String topic) {
-        var all = new HashMap<>(settings);
-        all.put("transactional.id", topic);
-        try (var producer = new KafkaProducer<>(all, new StringSerializer(), new StringSerializer())) {
+        var config = new HashMap<>(settings);
+        config.put("transactional.id", topic);
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             producer.initTransactions();
             producer.beginTransaction();
             producer.send(new ProducerRecord<>(topic, "x"));
@@ -107,12 +106,12 @@ public final class KafkaClient {
         }
     }
 
-    private KafkaConsumer<String, String> consumer(Map<String, Object> more) {
-        var all = new HashMap<>(settings);
-        all.put("auto.offset.reset", "earliest");
-        all.put("enable.auto.commit", false);
-        all.putAll(more);
-        return new KafkaConsumer<>(all, new StringDeserializer(), new StringDeserializer());
+    private KafkaConsumer<String, String> consumer(Map<String, Object> overrides) {
+        var config = new HashMap<>(settings);
+        config.put("auto.offset.reset", "earliest");
+        config.put("enable.auto.commit", false);
+        config.putAll(overrides);
+        return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
 
     private void read(String topic, int count, long sinceMs) {
@@ -144,35 +143,35 @@ public final class KafkaClient {
     }
 
     private void follow(String topic, String group) {
-        Map<String, Object> more =
+        Map<String, Object> overrides =
                 Map.of("group.id", group, "enable.auto.commit", true, "auto.commit.interval.ms", COMMIT_INTERVAL_MS);
-        try (var consumer = consumer(more)) {
+        try (var consumer = consumer(overrides)) {
             consumer.subscribe(List.of(topic));
             printRecords(consumer, Integer.MAX_VALUE);
         }
     }
 
-    /** Prints as many records, and returns where to go on. */
+    /** Prints exactly {@code count} records, and returns the offsets to commit. */
     private static Map<TopicPartition, OffsetAndMetadata> printRecords(
             KafkaConsumer<String, String> consumer, int count) {
         var next = new HashMap<TopicPartition, OffsetAndMetadata>();
-        int left = count;
-        while (left > 0) {
+        int remaining = count;
+        while (remaining > 0) {
             for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofSeconds(1))) {
-                if (left == 0) {
+                if (remaining == 0) {
                     break;
                 }
-                left--;
+                remaining--;
                 var headers = new TreeMap<String, String>();
                 record.headers().forEach(header -> headers.put(header.key(), new String(header.value(), UTF_8)));
-                var shown = new HashMap<String, Object>();
-                shown.put("partition", record.partition());
-                shown.put("offset", record.offset());
-                shown.put("timestamp", record.timestamp());
-                shown.put("key", record.key());
-                shown.put("value", record.value());
-                shown.put("headers", headers);
-                print(shown);
+                var line = new HashMap<String, Object>();
+                line.put("partition", record.partition());
+                line.put("offset", record.offset());
+                line.put("timestamp", record.timestamp());
+                line.put("key", record.key());
+                line.put("value", record.value());
+                line.put("headers", headers);
+                print(line);
                 next.put(
                         new TopicPartition(record.topic(), record.partition()),
                         new OffsetAndMetadata(record.offset() + 1));
