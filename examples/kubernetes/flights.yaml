@@ -1,4 +1,4 @@
-# A cluster of three brokers, and a topic in it. Its name in the cluster is NAMESPACE/flights.
+# A cluster of three brokers with one topic. Clients address the topic as NAMESPACE/flights.
 apiVersion: headwater.dev/v1alpha1
 kind: Cluster
 metadata:

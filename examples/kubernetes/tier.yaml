@@ -1,5 +1,5 @@
-# A cluster whose sealed segments go to a bucket, and a topic that is kept for ten years, of which
-# the broker's disk holds the last day. The bucket must be there; its credentials are made by
+# A cluster that uploads sealed segments to a bucket, and a topic with ten years of retention, of which
+# the last day stays on the brokers' disks. The bucket must exist. Create the Secret with its credentials:
 #
 #   kubectl create secret generic tier-key --from-file=access_key_id --from-file=secret_access_key
 apiVersion: headwater.dev/v1alpha1
@@ -14,7 +14,7 @@ spec:
     bucket: acme-logs
     prefix: headwater/archive
     region: eu-central-1
-    # For other servers than Amazon's:
+    # For S3-compatible servers other than AWS:
     # endpoint: https://minio.example.com:9000
     credentialsSecret:
       name: tier-key

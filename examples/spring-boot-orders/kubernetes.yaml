@@ -16,7 +16,7 @@ spec:
     name: orders
   partitions: 3
 ---
-# Orders that can never succeed.
+# The dead-letter topic, for orders that can never succeed.
 apiVersion: headwater.dev/v1alpha1
 kind: Topic
 metadata:
@@ -102,7 +102,7 @@ kind: Deployment
 metadata:
   name: order-processor
 spec:
-  # The file is open in one pod at a time.
+  # Only one pod at a time can open the database file.
   strategy:
     type: Recreate
   selector:

@@ -60,7 +60,7 @@
           </container>
           <extraDirectories>
             <paths>${project.parent.basedir}/target/runtime</paths>
-            <!-- Programs and libraries have to be executable; Tomcat writes to /tmp. -->
+            <!-- Binaries and libraries must be executable, and Tomcat writes to /tmp. -->
             <permissions>
               <permission>
                 <file>/tmp</file>

@@ -1,10 +1,10 @@
-// Orders on the page at the given address, in Chromium, and waits until it shows what became of the orders.
-// Takes the picture for the guide if a second argument says where it goes.
+// Places orders in Chromium on the page at the given URL, and waits until the page shows their outcomes.
+// Saves the screenshot for the guide if a second argument gives its path.
 import assert from "node:assert/strict";
 import process from "node:process";
 import { chromium } from "playwright-core";
 
-const [address, picture] = process.argv.slice(2);
+const [address, screenshotPath] = process.argv.slice(2);
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
   // Chromium's sandbox refuses to run as root.
@@ -29,11 +29,11 @@ try {
   await order("Bob", "moon", 1, "rejected: There is no such product.");
   await order("<b>Eve</b> & Söhne", "coffee", 3, "confirmed");
 
-  assert.equal(await page.locator("tbody b").count(), 0, "text of customers is text");
+  assert.equal(await page.locator("tbody b").count(), 0, "customer input is not rendered as HTML");
   assert.equal(await page.getByRole("row").filter({ hasText: "Alice" }).count(), 1);
   assert.deepEqual(errors, []);
-  if (picture) {
-    await page.screenshot({ path: picture });
+  if (screenshotPath) {
+    await page.screenshot({ path: screenshotPath });
   }
 } finally {
   await browser.close();

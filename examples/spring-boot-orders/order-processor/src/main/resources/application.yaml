@@ -11,8 +11,8 @@ spring:
       group-id: order-processor
       auto-offset-reset: earliest
       value-deserializer: org.apache.kafka.common.serialization.ByteArrayDeserializer
-      # A topic that is missing is waited for: whoever writes to it knows how many partitions it needs.
+      # Wait for a missing topic instead of creating it: the producer chooses the partition count.
       properties.allow.auto.create.topics: false
-      # What a killed instance leaves behind is taken over after this time.
+      # The partitions of a killed instance are reassigned after this time.
       properties.session.timeout.ms: 10000
     producer.value-serializer: org.apache.kafka.common.serialization.ByteArraySerializer

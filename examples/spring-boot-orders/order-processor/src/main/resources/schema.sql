@@ -18,7 +18,7 @@ create table if not exists orders (
   reason varchar(100)
 );
 
--- Where to go on in each partition of the topic `orders`.
+-- The next offset to read in each partition of the topic `orders`.
 create table if not exists progress (
   partition_id integer primary key,
   next_offset bigint not null

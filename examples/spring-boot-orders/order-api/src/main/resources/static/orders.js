@@ -12,7 +12,7 @@
 const PAUSE_MS = 1000;
 
 /**
- * Posted here and not processed yet, the newest first.
+ * Orders posted from this page and not processed yet, newest first.
  * @type {Order[]}
  */
 let posted = [];
@@ -32,7 +32,7 @@ function row(order) {
   const state = order.reason ? `${order.state}: ${order.reason}` : order.state;
   const line = document.createElement("tr");
   for (const text of [order.customer, order.product, String(order.quantity), price, state]) {
-    // As text, whatever a customer has typed.
+    // textContent keeps customer input from being parsed as HTML.
     line.insertCell().textContent = text;
   }
   line.cells[2].className = line.cells[3].className = "number";
@@ -40,33 +40,33 @@ function row(order) {
   return line;
 }
 
-function show() {
+function render() {
   const known = new Set(processed.map((order) => order.id));
   posted = posted.filter((order) => !known.has(order.id));
   rows.replaceChildren(...[...posted, ...processed].map(row));
 }
 
 /**
- * Posts until there is an answer. The idempotency key stays the same, so it becomes one order however often it arrives.
+ * Retries until the API accepts or rejects the order. The idempotency key stays the same, so retries create no duplicates.
  * @param {Order} order
  */
 async function post(order) {
   for (;;) {
-    const answer = await fetch("orders", {
+    const response = await fetch("orders", {
       method: "POST",
       headers: { "Content-Type": "application/json", "Idempotency-Key": order.id },
       body: JSON.stringify({ customer: order.customer, product: order.product, quantity: order.quantity }),
     }).catch(() => null);
-    if (answer && answer.status < 500) {
-      order.state = answer.ok ? "accepted" : "refused";
-      order.reason = answer.ok ? null : (await answer.json()).detail;
-      return show();
+    if (response && response.status < 500) {
+      order.state = response.ok ? "accepted" : "refused";
+      order.reason = response.ok ? null : (await response.json()).detail;
+      return render();
     }
     await pause();
   }
 }
 
-/** A random UUID; `crypto.randomUUID` is missing where a page comes by plain HTTP from another machine. */
+/** Returns a random UUID. `crypto.randomUUID` is unavailable on pages served over plain HTTP from another host. */
 function newId() {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   const digits = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -84,16 +84,16 @@ form.addEventListener("submit", (event) => {
     state: "sending",
   };
   posted.unshift(order);
-  show();
+  render();
   void post(order);
 });
 
 for (;;) {
-  const answer = await fetch("orders").catch(() => null);
-  if (answer?.ok) {
-    processed = await answer.json();
-    show();
+  const response = await fetch("orders").catch(() => null);
+  if (response?.ok) {
+    processed = await response.json();
+    render();
   }
-  trouble.textContent = answer?.ok ? "" : "The orders cannot be read just now. New ones are taken all the same.";
+  trouble.textContent = response?.ok ? "" : "The order list is temporarily unavailable. New orders are still accepted.";
   await pause();
 }

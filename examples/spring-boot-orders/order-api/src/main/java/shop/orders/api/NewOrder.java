@@ -7,7 +7,7 @@ import jakarta.validation.constraints.NotNull;
 import jakarta.validation.constraints.Pattern;
 import jakarta.validation.constraints.Size;
 
-/** What a customer posts. Databases refuse some control characters, and halves of characters. */
+/** The body of an order request. Databases reject some control characters and lone surrogates. */
 record NewOrder(
     @NotBlank @Size(max = 100) @Pattern(regexp = TEXT, message = HINT) String customer,
     @NotBlank @Size(max = 100) @Pattern(regexp = TEXT, message = HINT) String product,

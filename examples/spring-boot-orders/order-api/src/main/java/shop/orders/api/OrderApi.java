@@ -8,7 +8,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.config.TopicBuilder;
 import org.springframework.web.client.RestClient;
 
-/** Takes orders, publishes each as an event, and shows what has become of them. */
+/** Accepts orders, publishes each as an event, and shows their status. */
 @SpringBootApplication
 public class OrderApi {
   public static void main(String[] arguments) {

@@ -22,7 +22,7 @@ import org.springframework.web.client.RestClient;
 @RestController
 record OrderController(KafkaTemplate<String, Order> events, RestClient processor) {
 
-  /** Answers once the event is stored. Its key is the customer: one's orders stay in order. */
+  /** Responds once the event is stored. The customer is the key, which preserves ordering. */
   @PostMapping("/orders")
   @ResponseStatus(HttpStatus.ACCEPTED)
   CompletableFuture<Order> accept(
@@ -37,8 +37,8 @@ record OrderController(KafkaTemplate<String, Order> events, RestClient processor
   }
 
   @ExceptionHandler
-  ProblemDetail invalid(MethodArgumentNotValidException refused) {
-    var reasons = refused.getFieldErrors().stream()
+  ProblemDetail invalid(MethodArgumentNotValidException exception) {
+    var reasons = exception.getFieldErrors().stream()
         .map(error -> error.getField() + " " + error.getDefaultMessage());
     return ProblemDetail.forStatusAndDetail(
         HttpStatus.BAD_REQUEST, reasons.sorted().collect(Collectors.joining("; ")));

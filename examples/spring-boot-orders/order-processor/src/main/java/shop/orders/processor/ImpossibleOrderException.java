@@ -1,6 +1,6 @@
 package shop.orders.processor;
 
-/** An order that fails however often it is tried. */
+/** A permanent failure: retrying the order cannot succeed. */
 class ImpossibleOrderException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

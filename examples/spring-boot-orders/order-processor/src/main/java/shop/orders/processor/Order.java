@@ -2,5 +2,5 @@ package shop.orders.processor;
 
 import java.util.UUID;
 
-/** The event: an order was accepted. Its id is the idempotency key that it was posted with. */
+/** The event for an accepted order. Its id is the idempotency key of the request. */
 record Order(UUID id, String customer, String product, int quantity) {}

@@ -10,7 +10,7 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 record OrderController(JdbcClient database) {
 
-  /** The newest orders, of one customer or of all: a column of the table each field. */
+  /** Returns the newest orders, optionally of one customer, with one field per table column. */
   @GetMapping("/orders")
   List<Map<String, Object>> newest(@RequestParam(required = false) String customer) {
     return database.sql("select * from orders where customer = coalesce(?, customer)"

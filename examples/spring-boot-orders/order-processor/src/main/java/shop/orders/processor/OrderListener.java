@@ -20,7 +20,7 @@ record OrderListener(OrderStore store) implements ConsumerSeekAware {
     store.process(order, partition, offset);
   }
 
-  /** Goes on where the database is, whatever the group has committed. */
+  /** Resumes from the offsets in the database, and ignores the group's committed offsets. */
   @Override
   public void onPartitionsAssigned(
       Map<TopicPartition, Long> committed, ConsumerSeekCallback consumer) {

@@ -17,7 +17,7 @@ import org.springframework.kafka.support.converter.ByteArrayJacksonJsonMessageCo
 import org.springframework.kafka.support.converter.RecordMessageConverter;
 import org.springframework.util.backoff.FixedBackOff;
 
-/** Saves the orders that were accepted, and confirms or rejects them. */
+/** Stores accepted orders, and confirms or rejects them. */
 @SpringBootApplication
 public class OrderProcessor {
   public static void main(String[] arguments) {
@@ -29,13 +29,13 @@ public class OrderProcessor {
     return TopicBuilder.name("orders-dlt").partitions(3).build();
   }
 
-  /** Records are bytes until they reach the listener: what is no order is passed on as it came. */
+  /** Records stay bytes until the listener, so malformed ones are dead-lettered unchanged. */
   @Bean
   RecordMessageConverter json() {
     return new ByteArrayJacksonJsonMessageConverter();
   }
 
-  /** What can never succeed becomes a dead letter. Everything else is tried until it does. */
+  /** Sends permanent failures to the dead-letter topic, and retries all others indefinitely. */
   @Bean
   DefaultErrorHandler failures(KafkaTemplate<String, byte[]> template, OrderStore store) {
     var letters = new DeadLetterPublishingRecoverer(template);
@@ -47,7 +47,7 @@ public class OrderProcessor {
     }, new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS));
     handler.addNotRetryableExceptions(
         ImpossibleOrderException.class, DataIntegrityViolationException.class);
-    // Another instance is saving the same order just now.
+    // Another instance is saving the same order concurrently.
     handler.addRetryableExceptions(DuplicateKeyException.class);
     return handler;
   }

@@ -7,7 +7,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Repository;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Orders, and how far the topic was read: both change in one transaction, or neither does. */
+/** Stores orders and consumer offsets, and updates both in one transaction. */
 @Repository
 class OrderStore {
   private final JdbcClient database;
@@ -27,20 +27,20 @@ class OrderStore {
     } else if (!known.get().equals(order)) {
       throw new ImpossibleOrderException(order, "Its idempotency key belongs to another order.");
     }
-    moveOn(partition, offset);
+    advanceOffset(partition, offset);
   }
 
-  /** Notes that an event became a dead letter, and the order in it if there is a new one. */
+  /** Advances past a dead-lettered event, and stores its order as rejected if it is new. */
   @Transactional
   public void reject(ConsumerRecord<?, ?> event, Throwable cause) {
     if (cause instanceof ImpossibleOrderException impossible
         && find(impossible.order.id()).isEmpty()) {
       insert(impossible.order, "rejected", null, cause.getMessage());
     }
-    moveOn(event.partition(), event.offset());
+    advanceOffset(event.partition(), event.offset());
   }
 
-  /** The offset to read from. */
+  /** Returns the next offset to read. */
   long next(int partition) {
     return database.sql("select next_offset from progress where partition_id = ?")
         .param(partition).query(Long.class).optional().orElse(0L);
@@ -57,10 +57,10 @@ class OrderStore {
         order.quantity(), state, cents, reason).update();
   }
 
-  private void moveOn(int partition, long offset) {
-    var moved = database.sql("update progress set next_offset = ? where partition_id = ?")
+  private void advanceOffset(int partition, long offset) {
+    var updated = database.sql("update progress set next_offset = ? where partition_id = ?")
         .params(offset + 1, partition).update();
-    if (moved == 0) {
+    if (updated == 0) {
       database.sql("insert into progress (next_offset, partition_id) values (?, ?)")
           .params(offset + 1, partition).update();
     }
