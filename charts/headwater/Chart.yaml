@@ -1,10 +1,10 @@
 apiVersion: v2
 name: headwater
-description: The operator of Headwater, an event streaming platform. Declare Cluster and Topic resources; it runs the brokers.
+description: The operator for Headwater, an event streaming platform. It runs brokers and manages topics from Cluster and Topic resources.
 type: application
 version: 0.1.0
 appVersion: "0.1.0"
-# The oldest Kubernetes that the operator is built and tested for; -0 lets vendors' versions in.
+# The oldest Kubernetes that the operator is built and tested for. The -0 admits vendor suffixes.
 kubeVersion: ">=1.33.0-0"
 keywords:
   - headwater
@@ -32,7 +32,7 @@ annotations:
       version: v1alpha1
       name: topics.headwater.dev
       displayName: Topic
-      description: A named log in partitions, held by a Cluster.
+      description: A named, partitioned log in a Cluster.
   artifacthub.io/crdsExamples: |
     - apiVersion: headwater.dev/v1alpha1
       kind: Cluster

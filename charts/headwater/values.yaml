@@ -1,4 +1,4 @@
-# Values of the chart. values.schema.json holds their types and refuses keys that are not here.
+# Default values. values.schema.json defines their types and rejects unknown keys.
 
 # Values shared by a parent chart.
 global:

@@ -1,2 +1,2 @@
-# Everything as it comes.
+# The default values.
 {}

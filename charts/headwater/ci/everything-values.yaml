@@ -1,11 +1,11 @@
-# Every value set, so that every branch of the templates is rendered.
+# Sets every value, so that every branch of the templates is rendered.
 global:
   imageRegistry: registry.example.com
 nameOverride: streams
 fullnameOverride: streams
 commonLabels:
   team: data
-  # The chart's own label wins.
+  # The chart's label takes precedence.
   app.kubernetes.io/name: other
 image:
   tag: 0.1.0

@@ -1,5 +1,5 @@
-# For those who may create nothing that spans the Kubernetes cluster: definitions, rights and
-# account are somebody else's.
+# For users who cannot create cluster-scoped resources. An administrator provides the CRDs, the RBAC
+# roles and the ServiceAccount.
 crds:
   install: false
 rbac:

@@ -8,9 +8,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: No broker of a Cluster answers.
+          summary: No broker of a Cluster responds.
           description: >-
-            Prometheus can scrape no broker of Cluster {{ $labels.namespace }}/{{ $labels.headwater_cluster }}. Run
+            Prometheus cannot scrape any broker of Cluster {{ $labels.namespace }}/{{ $labels.headwater_cluster }}. Run
             `headwater k8s status {{ $labels.headwater_cluster }} -n {{ $labels.namespace }}`.
       - alert: HeadwaterClusterMissing
         expr: |-
@@ -33,7 +33,7 @@ groups:
           summary: The metadata quorum has no leader.
           description: >-
             Cluster {{ $labels.namespace }}/{{ $labels.headwater_cluster }} cannot elect partition leaders or change
-            topics. More than half of the voters must run. Run `headwater k8s status {{ $labels.headwater_cluster }}
+            topics. A majority of the voters must be running. Run `headwater k8s status {{ $labels.headwater_cluster }}
             -n {{ $labels.namespace }}`.
       - alert: HeadwaterPartitionsWithoutLeader
         expr: max by (namespace, headwater_cluster) (headwater_partitions_without_leader{namespace=~".+"}) > 0
@@ -53,7 +53,7 @@ groups:
         annotations:
           summary: Partitions have fewer in-sync replicas than their minimum.
           description: >-
-            {{ $value }} partitions of Cluster {{ $labels.namespace }}/{{ $labels.headwater_cluster }} refuse writes
+            {{ $value }} partitions of Cluster {{ $labels.namespace }}/{{ $labels.headwater_cluster }} reject writes
             with acks=all. Run `headwater k8s status {{ $labels.headwater_cluster }} -n {{ $labels.namespace }}`.
       - alert: HeadwaterPartitionsUnderReplicated
         expr: max by (namespace, headwater_cluster) (headwater_partitions_under_replicated{namespace=~".+"}) > 0

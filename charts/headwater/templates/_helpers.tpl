@@ -2,7 +2,7 @@
 {{- .Values.nameOverride | default .Chart.Name | trunc 40 | trimSuffix "-" }}
 {{- end }}
 
-{{/* What all names begin with; cut at 40, so that they fit into a label with what follows. */}}
+{{/* The prefix of all resource names. Truncated to 40 characters, so that names with a suffix fit in a label value. */}}
 {{- define "headwater.fullname" -}}
 {{- $name := include "headwater.name" . }}
 {{- $full := printf "%s-%s" .Release.Name $name }}
@@ -16,7 +16,7 @@
 {{- include "headwater.fullname" . }}-operator
 {{- end }}
 
-{{/* The component tells the operator from brokers of a Cluster that is called like the release. */}}
+{{/* The component distinguishes the operator from the brokers of a Cluster with the same name as the release. */}}
 {{- define "headwater.selector" -}}
 app.kubernetes.io/name: {{ include "headwater.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -24,8 +24,8 @@ app.kubernetes.io/component: operator
 {{- end }}
 
 {{/*
-Labels of a resource: (list $ COMPONENT [MORE...]), MORE being maps. Merged, for a key that stands
-twice is an error in Helm 4; the chart's own win, for selectors rely on them.
+Labels of a resource. Takes (list $ COMPONENT [EXTRA_LABELS...]). The maps are merged, because Helm 4
+rejects duplicate keys. The chart's labels take precedence, because selectors rely on them.
 */}}
 {{- define "headwater.labels" -}}
 {{- $root := first . }}
@@ -65,18 +65,18 @@ twice is an error in Helm 4; the chart's own win, for selectors rely on them.
 {{- end }}
 {{- end }}
 
-{{/* Where Clusters are operated, as a JSON list. */}}
+{{/* The namespaces in which the operator runs Clusters, as a JSON list. */}}
 {{- define "headwater.clusterNamespaces" -}}
 {{- .Values.clusterNamespaces | default (list .Release.Namespace) | uniq | toJson }}
 {{- end }}
 
-{{/* Where examples and the test have their Cluster: one of those, the release's own if it can be. */}}
+{{/* The namespace of the Cluster in NOTES.txt and the test: the release namespace if it runs Clusters, else the first that does. */}}
 {{- define "headwater.exampleNamespace" -}}
 {{- $namespaces := include "headwater.clusterNamespaces" . | fromJsonArray }}
 {{- has .Release.Namespace $namespaces | ternary .Release.Namespace (first $namespaces) }}
 {{- end }}
 
-{{/* Variables of the operator and of its uninstall hook. */}}
+{{/* Environment variables of the operator and its uninstall hook. */}}
 {{- define "headwater.env" -}}
 {{- $own := list
   (dict "name" "HEADWATER_NAMESPACE" "valueFrom" (dict "fieldRef" (dict "apiVersion" "v1" "fieldPath" "metadata.namespace")))
@@ -92,16 +92,16 @@ twice is an error in Helm 4; the chart's own win, for selectors rely on them.
 {{- end }}
 {{- range .Values.extraEnv }}
 {{- if has .name $names }}
-{{- fail (printf "extraEnv names %s twice, or the chart sets it itself from another value" .name) }}
+{{- fail (printf "extraEnv sets %s twice, or the chart already sets it from another value" .name) }}
 {{- end }}
 {{- $names = append $names .name }}
 {{- end }}
 {{- toYaml (concat $own .Values.extraEnv) }}
 {{- end }}
 
-{{/* What all pods of the chart have in common: where they run, and that they may do nothing. */}}
+{{/* Scheduling and security settings shared by all pods of the chart. */}}
 {{- define "headwater.pod" -}}
-# Variables for every Service of the namespace would be taken for settings.
+# The environment variables that Kubernetes injects for Services would be mistaken for settings.
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true

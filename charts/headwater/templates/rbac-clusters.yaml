@@ -1,6 +1,6 @@
 {{- if .Values.rbac.create }}
 {{- range include "headwater.clusterNamespaces" . | fromJsonArray }}
-# What the operator may do where Clusters are: run them.
+# Permissions to run Clusters, granted in each of clusterNamespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -33,15 +33,15 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch]
-  # Brokers are restarted by eviction, which disruption budgets can refuse.
+  # Brokers are restarted by eviction, which respects PodDisruptionBudgets.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list, watch, patch, delete]
-  # One Secret for each Cluster and the one that its spec.tier names, fetched by their names: others
-  # are never listed.
+  # Each Cluster's own Secret and the one in its spec.tier. They are fetched by name: the operator
+  # never lists Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]

@@ -1,6 +1,6 @@
 {{- if .Values.rbac.create }}
-# What the operator may do in every namespace: follow Topics and say how they are, and let go of
-# Clusters, also where its other rights have gone before: with their namespace, or with a value.
+# Cluster-wide permissions: watch Topics and update their status, and remove the finalizers of Clusters,
+# even after the namespaced Role was deleted with its namespace or by a change of clusterNamespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -19,15 +19,15 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Whether the namespace of a Cluster or Topic is being deleted.
+  # To check whether the namespace of a Cluster or Topic is being deleted.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
-  # The zone of a broker's node, whether that node was deleted, and whether there are other zones.
+  # To read the zone of a broker's node, detect deleted nodes, and find other zones.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list]
-  # Whether the volume of a deleted node was bound to that node or to its zone.
+  # To check whether the volume of a deleted node was bound to that node or to its zone.
   - apiGroups: [""]
     resources: [persistentvolumes]
     verbs: [get]

@@ -1,5 +1,5 @@
 {{- if .Values.rbac.create }}
-# What the operator may do in its own namespace: elect the one that acts.
+# Permissions for leader election in the operator's namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -4,7 +4,7 @@
   "rbac.authorization.k8s.io/aggregate-to-edit" "true"
   "rbac.authorization.k8s.io/aggregate-to-admin" "true" }}
 {{- $edit := omit $view "rbac.authorization.k8s.io/aggregate-to-view" }}
-# Not for the operator: Kubernetes adds these to its own roles view, edit and admin.
+# Roles for users, which Kubernetes aggregates into its built-in view, edit and admin roles.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

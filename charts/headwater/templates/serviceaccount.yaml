@@ -8,6 +8,6 @@ metadata:
   {{- with .Values.serviceAccount.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
-# The pods that need the token ask for it.
+# Pods that need the token enable it in their own spec.
 automountServiceAccountToken: false
 {{- end }}

@@ -1,6 +1,6 @@
 {{- if .Values.uninstallHook.enabled }}
-# Runs before anything of the release is deleted, so the operator's account and rights are there;
-# and so is the operator, which the command keeps from acting by taking its Lease.
+# Runs before the release's resources are deleted, so the operator's ServiceAccount and roles still exist.
+# The operator is still running too, so the command takes its Lease to stop it from reconciling.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -12,8 +12,8 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: 2
-  # If the image cannot be pulled or the API server refuses, the uninstall fails and says so;
-  # `helm uninstall --no-hooks` goes on without.
+  # If the image cannot be pulled or the API server rejects a request, the uninstall fails.
+  # `helm uninstall --no-hooks` skips this hook.
   activeDeadlineSeconds: 120
   template:
     metadata:

@@ -1,7 +1,7 @@
 {{- $namespace := include "headwater.exampleNamespace" . }}
-# `headwater doctor` creates a topic of its own, writes a record, reads it back, compares, and deletes
-# the topic; each step says what is wrong. The chart makes no Cluster, so the name of the pod, which
-# is what Helm prints of a test that fails, says what is needed; `helm get notes` says how to make it.
+# `headwater doctor` creates a temporary topic, produces a record, verifies it, and deletes the topic.
+# The test needs a Cluster, which the chart does not create. Helm prints only the pod name of a failed
+# test, so the name states that requirement. `helm get notes` shows how to create the Cluster.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -10,7 +10,7 @@ metadata:
   labels: {{- include "headwater.labels" (list . "test") | nindent 4 }}
   annotations:
     helm.sh/hook: test
-    # It stays until the next test, for `helm test --logs` and `kubectl logs`.
+    # The pod is kept until the next test, for `helm test --logs` and `kubectl logs`.
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   restartPolicy: Never
@@ -25,7 +25,7 @@ spec:
         - doctor
         - --endpoint={{ .Values.test.cluster }}.{{ $namespace }}.svc:7650
         - --namespace={{ $namespace }}
-        # A node's proxy learns of a new Cluster's Service up to a second after the Cluster is Ready.
+        # kube-proxy can take up to a second after a Cluster is Ready to route its Service.
         - --wait=15s
       resources:
         requests:
