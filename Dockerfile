@@ -1,7 +1,7 @@
-# For those who have Docker: `docker build --tag headwater/headwater .`
+# Usage: `docker build --tag headwater/headwater .`
 #
-# What CI builds, tests and releases is the archive of `cargo xtask image`; this file runs that
-# command and unpacks its layer, so that both images hold the same programs in the same places.
+# CI builds, tests and releases the archive from `cargo xtask image`. This file runs that command
+# and unpacks its layer, so that both images contain the same binaries at the same paths.
 FROM rust:1.95.0 AS build
 WORKDIR /source
 COPY . .

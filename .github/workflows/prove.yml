@@ -6,7 +6,7 @@ on:
   workflow_dispatch:
     inputs:
       proofs:
-        description: Proof names, separated by spaces. Empty runs all that a hosted runner can.
+        description: Proof names, separated by spaces. Empty runs all that a hosted runner supports.
         type: string
 
 permissions:
