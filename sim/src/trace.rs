@@ -2,6 +2,8 @@
 
 use std::fmt::{self, Write};
 
+use headwater_log::crc32c_append;
+
 /// Lines are kept if asked for; their checksum always is.
 #[derive(Debug, Default)]
 pub struct Trace {
@@ -25,7 +27,7 @@ impl Trace {
     pub fn line(&mut self, now_ms: u64, line: fmt::Arguments<'_>) {
         self.line.clear();
         let _ = writeln!(self.line, "{now_ms:>9} {line}");
-        self.crc = crc32c::crc32c_append(self.crc, self.line.as_bytes());
+        self.crc = crc32c_append(self.crc, self.line.as_bytes());
         self.lines += 1;
         if self.keep {
             self.text.push_str(&self.line);

@@ -1,5 +1,6 @@
 //! When records were appended, by the leader's wall clock: what time retention counts from.
 
+use crate::checksum::crc32c;
 use crate::files::Fields;
 use crate::limits::{APPEND_MARK_MS_MIN, APPEND_MARKS_MAX};
 use headwater_record::Offset;
@@ -35,7 +36,7 @@ impl AppendMark {
         let (offset, ms) = fields.split_at_mut(8);
         offset.copy_from_slice(&self.offset.get().to_le_bytes());
         ms.copy_from_slice(&self.ms.to_le_bytes());
-        crc.copy_from_slice(&crc32c::crc32c(fields).to_le_bytes());
+        crc.copy_from_slice(&crc32c(fields).to_le_bytes());
         bytes
     }
 

@@ -1,6 +1,7 @@
 //! The frame of the small files of a log and of the tier's objects: magic, version, payload length, CRC-32C of those and
 //! of the payload; payload. Numbers are little endian.
 
+use crate::checksum::{crc32c, crc32c_append};
 use crate::files::Fields;
 
 /// Bytes before the payload.
@@ -45,7 +46,7 @@ pub fn frame(magic: [u8; 4], payload: &[u8]) -> Vec<u8> {
     bytes.extend_from_slice(&magic);
     bytes.extend_from_slice(&VERSION.to_le_bytes());
     bytes.extend_from_slice(&length.to_le_bytes());
-    let crc = crc32c::crc32c_append(crc32c::crc32c(&bytes), payload);
+    let crc = crc32c_append(crc32c(&bytes), payload);
     bytes.extend_from_slice(&crc.to_le_bytes());
     bytes.extend_from_slice(payload);
     bytes
@@ -70,7 +71,7 @@ pub fn unframe(magic: [u8; 4], bytes: &[u8]) -> Result<&[u8], FrameError> {
         let got = payload.len();
         return Err(FrameError::Length { got, expected });
     }
-    let expected = crc32c::crc32c_append(crc32c::crc32c(head), payload);
+    let expected = crc32c_append(crc32c(head), payload);
     match Fields(crc).u32() == Some(expected) {
         true => Ok(payload),
         false => Err(FrameError::Checksum),

@@ -8,6 +8,7 @@
 
 mod anew;
 mod append_times;
+mod checksum;
 mod close;
 mod committed;
 mod config;
@@ -42,6 +43,7 @@ mod truncate;
 mod view;
 
 pub use append_times::Appended;
+pub use checksum::{crc32c, crc32c_append};
 pub use config::{LogConfig, Now, PartitionKey};
 pub use disk::{Disk, DiskFile, DiskSpace, OsDisk};
 pub use disk::{sim, suite};

@@ -6,6 +6,7 @@ mod slot;
 #[cfg(test)]
 mod tests;
 
+use crate::checksum::{crc32c, crc32c_append};
 use crate::error::is_full;
 use crate::{Disk, LogError, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
@@ -265,8 +266,8 @@ impl MarkStore {
 }
 
 fn shard_of(key: PartitionKey, shards: usize) -> usize {
-    let hash = crc32c::crc32c(key.topic.as_bytes());
-    let hash = crc32c::crc32c_append(hash, &key.index.to_le_bytes());
+    let hash = crc32c(key.topic.as_bytes());
+    let hash = crc32c_append(hash, &key.index.to_le_bytes());
     hash as usize % shards
 }
 

@@ -1,8 +1,8 @@
 //! Steps 3 and 4: a manifest that names what was uploaded. The metadata makes it the head.
 
 use bytes::Bytes;
-use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
+use headwater_log::{PartitionKey, crc32c};
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
@@ -156,7 +156,7 @@ fn page_ref(entries: &[Entry], number: u64, upload: Uuid, origin: Uuid, frame: &
         entries: entries.len() as u32,
         segment_bytes: entries.iter().map(Entry::counted_bytes).sum(),
         frame_bytes: frame.len() as u64,
-        crc: crc32c::crc32c(frame),
+        crc: crc32c(frame),
         max_timestamp_ms: entries
             .iter()
             .map(|entry| entry.max_timestamp_ms)

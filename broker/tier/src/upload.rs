@@ -2,10 +2,9 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use crc_fast::{CrcAlgorithm, Digest};
 use futures::{StreamExt, TryStreamExt, stream};
 use headwater_log::planted::{self, Bug};
-use headwater_log::{Epochs, LogError, PartitionKey, ReadSlice, SegmentContext};
+use headwater_log::{Epochs, LogError, PartitionKey, ReadSlice, SegmentContext, crc32c_append};
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
@@ -76,7 +75,7 @@ impl Tier {
         let context = source.context().await?;
         let epochs = Epochs::checked(&context.epochs).unwrap_or_default();
         let mut writer = self.store().create(&object).await?;
-        let mut crc = Digest::new(CrcAlgorithm::Crc32Iscsi);
+        let mut crc = 0;
         let mut segment_bytes = 0;
         let mut indexer = Indexer::new(job.base_offset);
         let mut at = job.base_offset;
@@ -94,7 +93,7 @@ impl Tier {
                 }
             };
             indexer.note_all(&slice.bytes);
-            crc.update(&slice.bytes);
+            crc = crc32c_append(crc, &slice.bytes);
             segment_bytes += slice.bytes.len() as u64;
             at = slice.next_offset;
             writer = write(writer, slice.bytes).await?;
@@ -119,8 +118,7 @@ impl Tier {
             footer.producers = None;
             frame = footer.encode();
         }
-        crc.update(&frame);
-        let crc = crc.finalize() as u32;
+        crc = crc32c_append(crc, &frame);
         let trailer = Trailer {
             segment_bytes,
             footer_bytes: u32::try_from(frame.len()).unwrap_or(u32::MAX),
@@ -169,14 +167,10 @@ impl Tier {
         let crc = stream::iter(pieces)
             .map(read)
             .buffered(VERIFY_AT_ONCE)
-            .try_fold(
-                Digest::new(CrcAlgorithm::Crc32Iscsi),
-                |mut crc, piece: Bytes| {
-                    crc.update(&piece);
-                    futures::future::ready(Ok(crc))
-                },
-            );
-        if crc.await?.finalize() as u32 != entry.crc {
+            .try_fold(0, |crc, piece: Bytes| {
+                futures::future::ready(Ok(crc32c_append(crc, &piece)))
+            });
+        if crc.await? != entry.crc {
             return Err(unverified("has another checksum".to_owned()));
         }
         let trailer = self.store().read(&object, covered..expected).await?;

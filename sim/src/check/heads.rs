@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use headwater_log::crc32c;
 use headwater_record::{LeaderEpoch, Offset};
 use headwater_tier::{Entry, Head, Manifest, Proposal, decode_page, keys};
 
@@ -166,7 +167,7 @@ impl Check {
             return Err(format!("{key} is named and has {} bytes", bytes.len()));
         }
         let covered = entry.segment_bytes as usize + entry.footer_bytes as usize;
-        if crc32c::crc32c(&bytes[..covered]) != entry.crc {
+        if crc32c(&bytes[..covered]) != entry.crc {
             return Err(format!("{key} is named and does not verify"));
         }
         let history = self.history.bytes_between(entry.base_offset, entry.end);

@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use clap::Args;
+use crc_fast::{CrcAlgorithm, Digest};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use opendal::{HttpTransporter, Operator, services};
 use opendal_http_transport_reqwest::ReqwestTransport;
@@ -210,7 +211,7 @@ async fn write(
         .concurrent(2)
         .await?;
     let mut file = File::open(source)?;
-    let mut crc = 0;
+    let mut crc = Digest::new(CrcAlgorithm::Crc32Iscsi);
     loop {
         let read = move || -> Result<(File, Bytes)> {
             let mut piece = vec![0; PIECE_BYTES];
@@ -223,12 +224,12 @@ async fn write(
         if piece.is_empty() {
             break;
         }
-        crc = crc32c::crc32c_append(crc, &piece);
+        crc.update(&piece);
         writer.write(piece).await?;
     }
     writer.close().await?;
     ensure!(
-        crc == checksum(operator, object, bytes).await?,
+        crc.finalize() == checksum(operator, object, bytes).await?,
         "what was read is not what was written"
     );
     Ok(())
@@ -238,10 +239,16 @@ async fn read(operator: &Operator, object: &str, bytes: u64) -> Result<()> {
     checksum(operator, object, bytes).await.map(drop)
 }
 
-async fn checksum(operator: &Operator, object: &str, bytes: u64) -> Result<u32> {
+async fn checksum(operator: &Operator, object: &str, bytes: u64) -> Result<u64> {
     let pieces = pieces(operator, object, bytes);
-    let crc = pieces.try_fold(0, async |crc, piece| Ok(crc32c::crc32c_append(crc, &piece)));
-    crc.await
+    let crc = pieces.try_fold(
+        Digest::new(CrcAlgorithm::Crc32Iscsi),
+        async |mut crc, piece| {
+            crc.update(&piece);
+            Ok(crc)
+        },
+    );
+    Ok(crc.await?.finalize())
 }
 
 /// An object in order, several ranges being read at once.

@@ -72,7 +72,7 @@ const TABLE: &[Rule] = &[
         // rustix: the system calls that the standard library lacks, for the one disk file.
         others: Only(&[
             "bytes",
-            "crc32c",
+            "crc-fast",
             "rustix",
             "serde",
             "thiserror",
@@ -89,7 +89,6 @@ const TABLE: &[Rule] = &[
         // strsim: an unknown topic is refused with the nearest name that exists.
         others: Only(&[
             "bytes",
-            "crc32c",
             "prost",
             "regex",
             "serde",
@@ -106,8 +105,6 @@ const TABLE: &[Rule] = &[
         others: Only(&[
             "async-trait",
             "bytes",
-            "crc-fast",
-            "crc32c",
             "futures",
             "opendal",
             "prost",
@@ -202,15 +199,7 @@ const TABLE: &[Rule] = &[
             "headwater-tier",
         ],
         // Nothing that has threads, clocks or dice of its own.
-        others: Only(&[
-            "anyhow",
-            "async-trait",
-            "bytes",
-            "clap",
-            "crc32c",
-            "futures",
-            "uuid",
-        ]),
+        others: Only(&["anyhow", "async-trait", "bytes", "clap", "futures", "uuid"]),
     },
     // Whoever builds the image waits for this one: nothing large.
     Rule {

@@ -1,6 +1,7 @@
 //! Entries of the quorum's log.
 
 use bytes::Bytes;
+use headwater_log::{crc32c, crc32c_append};
 use prost::Message as _;
 
 use super::voters::{Voters, VotersMessage};
@@ -111,10 +112,10 @@ pub(super) fn unread(error: WireError) -> MetadataError {
 }
 
 fn checksum(at: Position, before: u32, payload: &[u8]) -> u32 {
-    let crc = crc32c::crc32c(&before.to_le_bytes());
-    let crc = crc32c::crc32c_append(crc, &at.index.to_le_bytes());
-    let crc = crc32c::crc32c_append(crc, &at.term.to_le_bytes());
-    crc32c::crc32c_append(crc, payload)
+    let crc = crc32c(&before.to_le_bytes());
+    let crc = crc32c_append(crc, &at.index.to_le_bytes());
+    let crc = crc32c_append(crc, &at.term.to_le_bytes());
+    crc32c_append(crc, payload)
 }
 
 impl From<&Entry> for EntryMessage {

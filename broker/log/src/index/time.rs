@@ -1,5 +1,6 @@
 //! Entry of `<base offset>.timeindex`: the largest timestamp below an offset.
 
+use crate::checksum::crc32c;
 use crate::files::Fields;
 
 /// One entry: no record of the segment below `relative_offset` has a timestamp above `max_before_ms`. Timestamps need
@@ -19,13 +20,13 @@ impl TimeEntry {
         offset.copy_from_slice(&self.relative_offset.to_le_bytes());
         max_before_ms.copy_from_slice(&self.max_before_ms.to_le_bytes());
         into.extend_from_slice(&fields);
-        into.extend_from_slice(&crc32c::crc32c(&fields).to_le_bytes());
+        into.extend_from_slice(&crc32c(&fields).to_le_bytes());
     }
 
     /// `None` if the checksum differs; zeros never pass, since the CRC of zeros is not zero.
     pub(crate) fn decode(bytes: &[u8]) -> Option<TimeEntry> {
         let (fields, crc) = bytes.split_at_checked(12)?;
-        if Fields(crc).u32()? != crc32c::crc32c(fields) {
+        if Fields(crc).u32()? != crc32c(fields) {
             return None;
         }
         let mut fields = Fields(fields);

@@ -1,6 +1,7 @@
 //! A frame: what one sync of the journal makes durable; and the head of a block of frames.
 
 use crate::PartitionKey;
+use crate::checksum::crc32c;
 use crate::files::Fields;
 use crate::frame::{FrameError, frame, unframe};
 use headwater_record::Offset;
@@ -92,7 +93,7 @@ impl Draft {
         for (to, from) in rest.iter_mut().zip(head) {
             *to = from;
         }
-        let crc = crc32c::crc32c(rest).to_le_bytes();
+        let crc = crc32c(rest).to_le_bytes();
         for (to, from) in bytes.iter_mut().zip(crc) {
             *to = from;
         }
@@ -131,7 +132,7 @@ pub(super) fn head(bytes: &[u8], salt: u64) -> Option<Head> {
         live_from,
         len,
     };
-    (salt_found == salt && crc32c::crc32c(covered) == crc).then_some(head)
+    (salt_found == salt && crc32c(covered) == crc).then_some(head)
 }
 
 impl Head {

@@ -2,6 +2,7 @@
 
 use super::CommitMark;
 use crate::PartitionKey;
+use crate::checksum::crc32c;
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
@@ -48,7 +49,7 @@ impl Mark {
         body.resize(SLOT_BYTES - 4, 0);
         let mut slot = [0; SLOT_BYTES];
         let (crc, rest) = slot.split_at_mut(4);
-        crc.copy_from_slice(&crc32c::crc32c(&body).to_le_bytes());
+        crc.copy_from_slice(&crc32c(&body).to_le_bytes());
         rest.copy_from_slice(&body);
         slot
     }
@@ -64,7 +65,7 @@ impl Slot {
 
     fn decode_written(bytes: &[u8; SLOT_BYTES]) -> Option<Slot> {
         let (crc, body) = bytes.split_first_chunk::<4>()?;
-        if u32::from_le_bytes(*crc) != crc32c::crc32c(body) {
+        if u32::from_le_bytes(*crc) != crc32c(body) {
             return None;
         }
         let (version, rest) = body.split_first_chunk::<2>()?;
@@ -171,7 +172,7 @@ mod tests {
     fn a_later_version_is_named_and_not_taken_for_damage() {
         let mut bytes = mark().encode();
         bytes[4] = 2;
-        let crc = crc32c::crc32c(&bytes[4..]).to_le_bytes();
+        let crc = ::crc32c::crc32c(&bytes[4..]).to_le_bytes();
         bytes[..4].copy_from_slice(&crc);
         assert_eq!(Slot::decode(&bytes), Slot::UnknownVersion(2));
     }
@@ -182,7 +183,7 @@ mod tests {
             let mut slot = [0; SLOT_BYTES];
             slot.copy_from_slice(bytes.as_flattened());
             if sealed {
-                let crc = crc32c::crc32c(&slot[4..]).to_le_bytes();
+                let crc = ::crc32c::crc32c(&slot[4..]).to_le_bytes();
                 slot[..4].copy_from_slice(&crc);
                 slot[4..6].copy_from_slice(&VERSION.to_le_bytes());
             }

@@ -1,7 +1,7 @@
 //! Manifests and pages as bytes. What is read is checked: a foreign byte is never taken for a fact.
 
 use bytes::Bytes;
-use headwater_log::PartitionKey;
+use headwater_log::{PartitionKey, crc32c};
 use headwater_record::LeaderEpoch;
 use uuid::Uuid;
 
@@ -81,7 +81,7 @@ pub(crate) fn encode_page(entries: &[Entry], cluster: Uuid) -> Bytes {
 
 /// Reads a page that `page` names; what is wrong with it, in words, otherwise.
 pub fn decode_page(bytes: &[u8], page: &PageRef) -> Result<Vec<Entry>, String> {
-    if crc32c::crc32c(bytes) != page.crc {
+    if crc32c(bytes) != page.crc {
         return Err("is another page than the manifest names".to_owned());
     }
     let message: wire::Page = frame::decode(PAGE, bytes)?;

@@ -1,3 +1,5 @@
+use headwater_log::crc32c;
+
 use super::codec::{decode_page, encode_page};
 use super::*;
 
@@ -69,7 +71,7 @@ fn a_page_reads_back_only_as_the_page_that_is_named() {
         entries: 2,
         segment_bytes: 200,
         frame_bytes: bytes.len() as u64,
-        crc: crc32c::crc32c(&bytes),
+        crc: crc32c(&bytes),
         max_timestamp_ms: -5,
         has_exact_times: false,
         latest_append_ms: Some(12),

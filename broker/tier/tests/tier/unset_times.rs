@@ -54,7 +54,7 @@ impl SegmentSource for Source {
             .to_vec();
         if (self.legacy.is_unset)(from.get()) {
             bytes[35..43].fill(0xff);
-            let crc = crc32c::crc32c(&bytes[21..]);
+            let crc = headwater_log::crc32c(&bytes[21..]);
             bytes[17..21].copy_from_slice(&crc.to_be_bytes());
         }
         Ok(ReadSlice {

@@ -1,5 +1,6 @@
 //! The identity file's bytes.
 
+use headwater_log::{crc32c, crc32c_append};
 use prost::Message as _;
 
 use super::State;
@@ -60,7 +61,7 @@ pub(super) fn encode(state: &State) -> Vec<u8> {
     bytes.extend(MAGIC);
     bytes.extend(FORMAT_VERSION.to_le_bytes());
     bytes.extend(len.to_le_bytes());
-    let crc = crc32c::crc32c_append(crc32c::crc32c(&bytes), &message);
+    let crc = crc32c_append(crc32c(&bytes), &message);
     bytes.extend(crc.to_le_bytes());
     bytes.extend(message);
     bytes
@@ -79,7 +80,7 @@ pub(super) fn decode(bytes: &[u8]) -> Result<State, FileError> {
     if magic != MAGIC {
         return Err(damaged(0, "the file is not an identity file"));
     }
-    let computed = crc32c::crc32c_append(crc32c::crc32c(covered), message);
+    let computed = crc32c_append(crc32c(covered), message);
     if computed != u32::from_le_bytes(*crc) {
         return Err(damaged(HEADER_BYTES - 4, "its CRC-32C differs"));
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use headwater_log::sim::{Fault, SimDisk, SimOp, Survival};
+use headwater_log::{crc32c, crc32c_append};
 use uuid::Uuid;
 
 use super::*;
@@ -267,7 +268,7 @@ fn a_newer_version_stops_with_an_error() {
     drop(running(&disk));
     let mut bytes = disk.read(Path::new(FILE)).unwrap();
     bytes[8] = 2;
-    let crc = crc32c::crc32c_append(crc32c::crc32c(&bytes[..16]), &bytes[20..]);
+    let crc = crc32c_append(crc32c(&bytes[..16]), &bytes[20..]);
     bytes[16..20].copy_from_slice(&crc.to_le_bytes());
     disk.put(Path::new(FILE), &bytes);
     let expected = "identity was written by a newer version: format 2, this one knows up to 1; \

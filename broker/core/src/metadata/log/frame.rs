@@ -1,5 +1,7 @@
 //! The metadata log's frames: a length, a checksum, a number, and a message.
 
+use headwater_log::{crc32c, crc32c_append};
+
 use crate::limits::{IMAGE_BYTES_MAX, QUORUM_ENTRY_BYTES_MORE};
 
 /// Bytes before a frame's message: length of the message (u32), CRC-32C (u32) of everything else
@@ -73,9 +75,9 @@ pub(super) fn read_frame(
 }
 
 fn frame_crc(len: u32, number: u64, message: &[u8]) -> u32 {
-    let crc = crc32c::crc32c(&len.to_le_bytes());
-    let crc = crc32c::crc32c_append(crc, &number.to_le_bytes());
-    crc32c::crc32c_append(crc, message)
+    let crc = crc32c(&len.to_le_bytes());
+    let crc = crc32c_append(crc, &number.to_le_bytes());
+    crc32c_append(crc, message)
 }
 
 /// A whole new log: header, and a snapshot as the first frame.
@@ -84,7 +86,7 @@ pub(super) fn new_log(format: Format, generation: u64, number: u64, snapshot: &[
     bytes.extend(MAGIC);
     bytes.extend((format as u32).to_le_bytes());
     bytes.extend(generation.to_le_bytes());
-    bytes.extend(crc32c::crc32c(&bytes).to_le_bytes());
+    bytes.extend(crc32c(&bytes).to_le_bytes());
     assert!(
         snapshot.len() <= IMAGE_BYTES_MAX + QUORUM_ENTRY_BYTES_MORE,
         "the bounds of an image's parts bound the image"
@@ -104,7 +106,7 @@ pub(super) fn read_header(bytes: &[u8]) -> Result<(u32, u64), &'static str> {
     if magic != MAGIC {
         return Err("it does not begin as a metadata log does");
     }
-    if crc32c::crc32c(covered) != u32::from_le_bytes(*crc) {
+    if crc32c(covered) != u32::from_le_bytes(*crc) {
         return Err("the header's CRC-32C differs");
     }
     Ok((

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use headwater_log::{Disk, DiskFile};
+use headwater_log::{Disk, DiskFile, crc32c};
 
 use crate::metadata::error::MetadataError;
 
@@ -124,7 +124,7 @@ fn slot(mark: Mark) -> Vec<u8> {
     bytes.extend(mark.sequence.to_le_bytes());
     bytes.extend(mark.generation.to_le_bytes());
     bytes.extend(mark.end.to_le_bytes());
-    bytes.extend(crc32c::crc32c(&bytes).to_le_bytes());
+    bytes.extend(crc32c(&bytes).to_le_bytes());
     bytes
 }
 
@@ -136,7 +136,7 @@ fn read_slot(bytes: &[u8]) -> Option<(u32, Mark)> {
     let (sequence, rest) = rest.split_first_chunk::<8>()?;
     let (generation, rest) = rest.split_first_chunk::<8>()?;
     let end = rest.first_chunk::<8>()?;
-    let valid = magic == MAGIC && crc32c::crc32c(covered) == u32::from_le_bytes(*crc);
+    let valid = magic == MAGIC && crc32c(covered) == u32::from_le_bytes(*crc);
     let mark = Mark {
         sequence: u64::from_le_bytes(*sequence),
         generation: u64::from_le_bytes(*generation),
