@@ -12,6 +12,8 @@
 
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
+#[cfg(test)]
+mod golden;
 pub mod group;
 pub mod ids;
 pub mod lease;

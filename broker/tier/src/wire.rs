@@ -1,5 +1,8 @@
 //! The persisted messages of the tier. Fields are added, never renumbered; `docs/format/tier.md` says what they mean.
 
+#[cfg(test)]
+mod golden;
+
 use headwater_log::Epochs;
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;

@@ -43,6 +43,8 @@ mod coordinator;
 mod describe;
 mod description;
 mod effect;
+#[cfg(test)]
+mod golden;
 mod key;
 pub mod limits;
 mod members;

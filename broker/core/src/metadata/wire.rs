@@ -5,6 +5,8 @@
 
 mod command;
 mod duty;
+#[cfg(test)]
+mod golden;
 mod image;
 mod impairment;
 mod in_sync;

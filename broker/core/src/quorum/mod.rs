@@ -24,6 +24,8 @@ mod ballot;
 mod contact;
 mod entry;
 mod follow;
+#[cfg(test)]
+mod golden;
 mod lead;
 mod log;
 mod message;

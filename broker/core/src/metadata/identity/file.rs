@@ -121,3 +121,29 @@ fn read_message(bytes: &[u8]) -> Result<State, String> {
         clean: message.clean,
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::golden::check;
+    use crate::metadata::testing::{CLUSTER, STORAGE, incarnation};
+
+    #[test]
+    fn an_identity_keeps_its_bytes() {
+        let state = State {
+            storage: STORAGE,
+            cluster: Some(CLUSTER),
+            broker: Some(BrokerId(3)),
+            boot_id: "boot".into(),
+            incarnations: vec![incarnation(7), incarnation(8)],
+            last_wall_ms: Some(0),
+            clean: true,
+        };
+        check(
+            "metadata.Identity",
+            &[state],
+            |state| encode(state).split_off(HEADER_BYTES),
+            |bytes| read_message(bytes).unwrap(),
+        );
+    }
+}

@@ -1,0 +1,133 @@
+//! Group records and backups with every field set keep their bytes.
+
+use bytes::Bytes;
+use headwater_log::PartitionKey;
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::assignor::Assignor;
+use super::backup::GroupOffsets;
+use super::classic::{Assigned, Generation, Profile, Share};
+use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
+use super::record::{decode, encode};
+use super::state::{Change, Client, CommittedOffset, GroupKind, Hold, Membership};
+use super::subscription::{Subscription, TopicPattern};
+use crate::golden::check;
+use crate::ids::PartitionIdx;
+use crate::metadata::testing::{name, topic_id};
+
+fn group() -> GroupKey {
+    GroupKey::new("shop", "billing").unwrap()
+}
+
+fn member_id() -> MemberId {
+    MemberId::new("member").unwrap()
+}
+
+fn partition(index: u32) -> PartitionKey {
+    topic_id(1).partition(PartitionIdx(index))
+}
+
+fn client() -> Client {
+    Client {
+        id: "client".into(),
+        address: "address".into(),
+    }
+}
+
+fn committed(sentinel: Option<i64>) -> CommittedOffset {
+    CommittedOffset {
+        offset: Offset::new(if sentinel.is_some() { 0 } else { 400 }),
+        leader_epoch: Some(LeaderEpoch(0)),
+        metadata: "metadata".into(),
+        sentinel,
+    }
+}
+
+fn member(assignor: Assignor) -> Change {
+    let topics = vec![name("orders"), name("returns")];
+    let pattern = TopicPattern::parse("audit.*", "shop").unwrap();
+    let hold = Hold {
+        since: GroupEpoch(13),
+        revoked: Some(GroupEpoch(14)),
+    };
+    let membership = Membership {
+        instance: Some(InstanceId::new("instance").unwrap()),
+        client: client(),
+        subscription: Subscription::new(topics, Some(pattern)).unwrap(),
+        assignor,
+        session_timeout_ms: 45_000,
+        rebalance_timeout_ms: 300_000,
+        joined: GroupEpoch(11),
+        epoch: GroupEpoch(15),
+        holds: [(partition(0), hold), (partition(200), hold)].into(),
+    };
+    Change::Member(member_id(), membership)
+}
+
+fn generation() -> Change {
+    let member = Share {
+        profile: Profile {
+            instance: Some(InstanceId::new("instance").unwrap()),
+            client: client(),
+            session_timeout_ms: 45_000,
+            rebalance_timeout_ms: 300_000,
+            subscription: Subscription::of_topics(vec![name("orders")]).unwrap(),
+        },
+        metadata: Bytes::from_static(b"metadata"),
+        assigned: Assigned {
+            bytes: Bytes::from_static(b"assignment"),
+            partitions: vec![partition(0), partition(200)],
+        },
+    };
+    Change::Generation(Box::new(Generation {
+        epoch: GroupEpoch(15),
+        protocol_type: "consumer".into(),
+        protocol: "range".into(),
+        leader: member_id(),
+        members: [(member_id(), member)].into(),
+    }))
+}
+
+#[test]
+fn records_keep_their_bytes() {
+    let changes = [
+        Change::group(GroupKind::Consumer, GroupEpoch(15), Some(0)),
+        Change::group(GroupKind::Classic, GroupEpoch(15), Some(1_700_000_000_000)),
+        Change::GroupDeleted,
+        member(Assignor::Sticky),
+        member(Assignor::Range),
+        member(Assignor::RoundRobin),
+        Change::MemberRemoved(member_id()),
+        Change::Topic {
+            topic: topic_id(1),
+            partitions_at_first: 6,
+            offsets: vec![
+                (PartitionIdx(1), Some(committed(None))),
+                (PartitionIdx(2), Some(committed(Some(-2)))),
+                (PartitionIdx(3), None),
+            ],
+        },
+        Change::TopicForgotten(topic_id(1)),
+        generation(),
+    ];
+    check(
+        "group.Record",
+        &changes.map(|change| (group(), change)),
+        |(group, change)| encode(group, change),
+        |bytes| decode(bytes).unwrap(),
+    );
+}
+
+#[test]
+fn a_backup_keeps_its_bytes() {
+    let groups = vec![GroupOffsets {
+        key: group(),
+        offsets: vec![(partition(3), committed(None))],
+    }];
+    check(
+        "group.Backup",
+        &[groups],
+        |groups| GroupOffsets::encode(groups),
+        |bytes| GroupOffsets::decode(bytes).unwrap(),
+    );
+}

@@ -1,0 +1,333 @@
+//! Commands and images with every field set keep their bytes.
+
+use std::sync::Arc;
+
+use headwater_log::PartitionKey;
+use headwater_record::{Compression, LeaderEpoch, Offset};
+use uuid::Uuid;
+
+use super::{decode_command, decode_image, encode_command, encode_image};
+use crate::golden::check;
+use crate::ids::{
+    BrokerEpoch, BrokerId, ClusterId, PartitionIdx, Peer, ProducerId, Revision, StorageId,
+};
+use crate::metadata::command::{
+    Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic, LostWrites,
+    RegisterBroker, UpdateTopic,
+};
+use crate::metadata::election::{ElectLeaders, ElectionKind};
+use crate::metadata::image::Image;
+use crate::metadata::impairment::Impairment;
+use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
+use crate::metadata::log_ends::TellLogEnds;
+use crate::metadata::moves::{MoveReplicas, ReplicaMove};
+use crate::metadata::parts::{
+    Broker, Cluster, DisruptionToken, Duty, LogEnd, NamedProducer, Partition, Tombstone, Topic,
+    TopicDefaults,
+};
+use crate::metadata::repair::{Condition, ReportReplicas};
+use crate::metadata::testing::{
+    CLUSTER, STORAGE, allocate, form, incarnation, init_producer, name, topic_id,
+};
+use crate::metadata::tier::{CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit};
+use crate::metadata::topic_config::{CleanupPolicy, Durability, Retention, TopicConfig};
+use crate::names::{ProducerName, TopicName};
+
+const BROKER: BrokerId = BrokerId(2);
+const PEER: Peer = Peer {
+    broker: BROKER,
+    epoch: BrokerEpoch(300),
+};
+const TIME_MS: i64 = 1_700_000_000_000;
+
+fn ids(numbers: &[u32]) -> Vec<BrokerId> {
+    numbers.iter().copied().map(BrokerId).collect()
+}
+
+fn partition_key() -> PartitionKey {
+    topic_id(1).partition(PartitionIdx(9))
+}
+
+fn tier_head() -> TierHead {
+    TierHead {
+        number: 21,
+        leader_epoch: LeaderEpoch(22),
+        start: Offset::new(23),
+        end: Offset::new(24),
+    }
+}
+
+fn log_end() -> LogEnd {
+    LogEnd {
+        leader_epoch: Some(LeaderEpoch(0)),
+        offset: Offset::new(25),
+    }
+}
+
+fn config() -> TopicConfig {
+    let mut config = TopicConfig {
+        retention_ms: Some(Retention::Bounded(86_400_000)),
+        retention_bytes: Some(Retention::Unbounded),
+        segment_bytes: Some(1 << 20),
+        segment_ms: Some(60_000),
+        durability: Some(Durability::Replicated),
+        compression: Some(Compression::Zstd),
+        message_bytes_max: Some(2_048),
+        timestamp_ahead_ms_max: Some(0),
+        min_in_sync_replicas: Some(5),
+        tiering: Some(true),
+        local_retention_ms: Some(Retention::Bounded(11)),
+        local_retention_bytes: Some(Retention::Bounded(12)),
+        cleanup_policy: Some(CleanupPolicy::CompactAndDelete),
+        ..TopicConfig::default()
+    };
+    config.set_kafka("flush.ms", "7").unwrap();
+    config.set_kafka("flush.messages", "1").unwrap();
+    config
+}
+
+fn topic_defaults() -> TopicDefaults {
+    TopicDefaults {
+        partitions: 6,
+        config: config(),
+    }
+}
+
+fn broker(id: u32) -> Broker {
+    Broker {
+        id: BrokerId(id),
+        storage: StorageId(Uuid::from_u128(id.into())),
+        node_name: format!("node-{id}"),
+        version: "0.1.0".into(),
+        epoch: BrokerEpoch(300),
+        incarnation: incarnation(7),
+        feature_level_max: 8,
+        addresses: [("kafka", "a:9092"), ("client", "a:7650")]
+            .map(|(listener, address)| (listener.into(), address.into()))
+            .into(),
+        rack: "zone-a".into(),
+        fenced: true,
+        duty: Duty::Leaving,
+        impairment: Some(Impairment::Recovering),
+        replicas: 0,
+    }
+}
+
+fn registration(lost_writes: LostWrites) -> Command {
+    let broker = broker(1);
+    Command::RegisterBroker(RegisterBroker {
+        storage: broker.storage,
+        incarnations: vec![incarnation(7), incarnation(8)],
+        node_name: broker.node_name,
+        version: broker.version,
+        feature_level_max: broker.feature_level_max,
+        addresses: broker.addresses,
+        rack: broker.rack,
+        lost_writes,
+    })
+}
+
+fn broker_commands() -> Vec<Command> {
+    let (broker, rack) = (BROKER, "zone-a".to_owned());
+    let mut commands = vec![
+        form(),
+        Command::ConfirmIncarnation(ConfirmIncarnation {
+            broker,
+            epoch: PEER.epoch,
+            incarnation: incarnation(7),
+        }),
+        Command::RaiseFeatureLevel { level: 6 },
+        Command::AdoptTier { cluster: CLUSTER },
+        Command::FenceBroker(PEER),
+        Command::UnfenceBroker(PEER),
+        Command::ReclaimLeadership(PEER),
+        Command::RetireBroker { broker },
+        Command::SetRack { broker, rack },
+        Command::TakeDisruptionToken {
+            broker,
+            time_ms: TIME_MS,
+        },
+        Command::ReturnDisruptionToken { broker },
+        allocate(1_000),
+        init_producer("till", TIME_MS),
+    ];
+    let lost_writes = [LostWrites::None, LostWrites::Unsynced, LostWrites::Any];
+    commands.extend(lost_writes.map(registration));
+    let admin_states = [Duty::Full, Duty::Drained, Duty::Leaving];
+    commands.extend(admin_states.map(|duty| Command::SetDuty { broker, duty }));
+    let impairments = [
+        None,
+        Some(Impairment::DiskFull),
+        Some(Impairment::DiskStalled),
+        Some(Impairment::Replication),
+        Some(Impairment::Recovering),
+    ];
+    commands.extend(impairments.map(|impairment| Command::SetImpairment {
+        broker: PEER,
+        impairment,
+    }));
+    commands
+}
+
+fn topic_commands() -> Vec<Command> {
+    let id = topic_id(1);
+    vec![
+        Command::CreateTopic(CreateTopic {
+            id,
+            name: name("orders"),
+            default_namespace: "default".into(),
+            partitions: 2,
+            replication_factor: Some(3),
+            assignments: vec![ids(&[3, 1]), ids(&[2, 3])],
+            config: config(),
+            create_time_ms: TIME_MS,
+        }),
+        Command::UpdateTopic(UpdateTopic {
+            id,
+            expected_revision: Revision(40),
+            partitions: Some(4),
+            replication_factor: Some(0),
+            assignments: vec![ids(&[3, 1])],
+            config: config(),
+        }),
+        Command::DeleteTopic(DeleteTopic { id, tiered: true }),
+        Command::ConfirmTopicDeleted { id, broker: BROKER },
+        Command::ConfirmTierDeleted { id },
+        Command::SetTopicDefaults(topic_defaults()),
+        Command::CreateGroupsTopic(CreateGroupsTopic {
+            id,
+            create_time_ms: TIME_MS,
+        }),
+    ]
+}
+
+fn partition_commands() -> Vec<Command> {
+    let (broker, partition) = (BROKER, partition_key());
+    let moves = MoveReplicas {
+        moves: vec![ReplicaMove {
+            partition,
+            replicas: ids(&[3, 1]),
+        }],
+    };
+    let conditions = [Condition::Sound, Condition::Damaged, Condition::Unopened];
+    vec![
+        Command::CommitTierHeads(CommitTierHeads {
+            broker,
+            heads: vec![TierHeadCommit {
+                partition,
+                parent: Some(0),
+                head: tier_head(),
+            }],
+        }),
+        Command::ChangeInSync(ChangeInSync {
+            broker,
+            changes: vec![InSyncChange {
+                partition,
+                leader_epoch: LeaderEpoch(6),
+                partition_epoch: 7,
+                in_sync: vec![PEER, PEER],
+                resigns_for: Some(PEER),
+            }],
+        }),
+        Command::TellLogEnds(TellLogEnds {
+            broker: PEER,
+            ends: vec![(partition, log_end())],
+        }),
+        Command::ReportReplicas(ReportReplicas {
+            broker: PEER,
+            conditions: conditions.map(|condition| (partition, condition)).into(),
+        }),
+        Command::MoveReplicas(moves.clone()),
+        Command::ReassignPartitions(moves),
+        Command::LeadWithLoss { partition, broker },
+        Command::ElectLeaders(ElectLeaders {
+            kind: ElectionKind::Unclean,
+            partitions: vec![partition],
+        }),
+    ]
+}
+
+fn topic(number: u128, name: TopicName) -> Arc<Topic> {
+    let partition = Partition {
+        replicas: ids(&[3, 1, 2]),
+        moving_to: ids(&[3, 2]),
+        moving_from: ids(&[3, 1]),
+        leader: Some(BrokerId(3)),
+        leader_epoch: LeaderEpoch(31),
+        isr: ids(&[2, 3]),
+        eligible: ids(&[1]),
+        offline: ids(&[2]),
+        last_known: [(BrokerId(2), None), (BrokerId(1), Some(log_end()))].into(),
+        loss_epoch: LeaderEpoch(32),
+        epoch: 33,
+        tier: Some(tier_head()),
+    };
+    Arc::new(Topic {
+        id: topic_id(number),
+        name,
+        config: config(),
+        replication_factor: 3,
+        two_in_sync: true,
+        partitions: vec![partition],
+        create_time_ms: TIME_MS,
+        revision: Revision(40),
+    })
+}
+
+fn image() -> Image {
+    let tombstone = Tombstone {
+        name: name("gone"),
+        partitions: 4,
+        brokers: [BrokerId(1), BrokerId(3)].into(),
+        tiered: true,
+        heads: [(3, tier_head())].into(),
+    };
+    let producer = NamedProducer {
+        id: ProducerId(50),
+        epoch: 51,
+        last_used_ms: TIME_MS,
+    };
+    let producer_name = ProducerName::parse("shop/till", "").unwrap();
+    Image {
+        revision: Revision(400),
+        feature_level: 8,
+        cluster: Some(Cluster {
+            id: CLUSTER,
+            first_storage: STORAGE,
+        }),
+        brokers: (1..=3).map(|id| (BrokerId(id), broker(id))).collect(),
+        retired: [(STORAGE, BrokerId(4))].into(),
+        topics: [(name("orders"), topic(1, name("orders")))].into(),
+        groups_topic: Some(topic(2, TopicName::of_groups())),
+        topic_defaults: Some(topic_defaults()),
+        names: [(topic_id(1), name("orders"))].into(),
+        tombstones: [(topic_id(3), tombstone)].into(),
+        named_producers: Arc::new([(producer_name, producer)].into()),
+        next_broker: BrokerId(5),
+        next_producer: ProducerId(1_000),
+        first_leader_epoch: LeaderEpoch(13),
+        restored_from: Some(RestoredFrom {
+            cluster: ClusterId(Uuid::from_u128(0xC2)),
+            adopted: true,
+        }),
+        disruption_token: Some(DisruptionToken {
+            broker: BROKER,
+            expire_time_ms: TIME_MS,
+        }),
+    }
+}
+
+#[test]
+fn commands_keep_their_bytes() {
+    let commands = [broker_commands(), topic_commands(), partition_commands()].concat();
+    check("metadata.Command", &commands, encode_command, |bytes| {
+        decode_command(bytes).unwrap()
+    });
+}
+
+#[test]
+fn an_image_keeps_its_bytes() {
+    check("metadata.Image", &[image()], encode_image, |bytes| {
+        decode_image(bytes).unwrap()
+    });
+}

@@ -1,0 +1,81 @@
+//! Raft messages and entries with every field set keep their bytes.
+
+use bytes::Bytes;
+use prost::Message as _;
+
+use super::entry::{Entry, EntryMessage, Payload, Position};
+use super::message::{Body, Message, Snapshot};
+use super::voters::Voters;
+use crate::golden::check;
+use crate::ids::BrokerId;
+
+const POSITION: Position = Position {
+    term: 4,
+    index: 300,
+};
+
+fn voters() -> Voters {
+    Voters {
+        present: [1, 2, 3].map(BrokerId).into(),
+        former: [1, 4].map(BrokerId).into(),
+    }
+}
+
+fn entries() -> [Entry; 3] {
+    let command = Payload::Command(Bytes::from_static(b"command"));
+    [command, Payload::Voters(voters()), Payload::Begin]
+        .map(|payload| Entry::new(POSITION, 77, payload))
+}
+
+#[test]
+fn messages_keep_their_bytes() {
+    let vote_request = |pre_vote: bool| Body::AskVote {
+        last: POSITION,
+        is_trial: pre_vote,
+        is_transfer: !pre_vote,
+    };
+    let vote_response = |granted: bool| Body::Vote {
+        is_granted: granted,
+        is_trial: !granted,
+    };
+    let bodies = [
+        vote_request(true),
+        vote_request(false),
+        vote_response(true),
+        vote_response(false),
+        Body::Append {
+            previous: POSITION,
+            entries: entries().into(),
+            committed: 299,
+        },
+        Body::Install(Snapshot {
+            last: POSITION,
+            checksum: 77,
+            voters: voters(),
+            image: Bytes::from_static(b"image"),
+        }),
+        Body::Appended {
+            has: 298,
+            is_refused: true,
+        },
+        Body::TimeoutNow,
+    ];
+    let messages = bodies.map(|body| Message {
+        term: 5,
+        sent_ms: 6_000,
+        echo_ms: 7_000,
+        body,
+    });
+    check("quorum.RaftMessage", &messages, Message::encode, |bytes| {
+        Message::decode(Bytes::copy_from_slice(bytes)).unwrap()
+    });
+}
+
+#[test]
+fn entry_payloads_keep_their_bytes() {
+    let payloads = entries().map(|entry| {
+        let bytes = EntryMessage::from(&entry).encode_to_vec();
+        bytes[7..].get(2..).unwrap_or_default().to_vec()
+    });
+    check("quorum.EntryPayload", &payloads, Vec::clone, <[u8]>::to_vec);
+}
