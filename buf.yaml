@@ -5,6 +5,13 @@ lint:
   use:
     - STANDARD
     - COMMENTS
+  ignore_only:
+    # The persisted formats are internal, so a field needs a comment only where its name is not enough.
+    COMMENT_ENUM_VALUE: [proto/headwater/storage]
+    COMMENT_FIELD: [proto/headwater/storage]
+    COMMENT_ONEOF: [proto/headwater/storage]
+    # Released data gives these enums a meaningful zero.
+    ENUM_ZERO_VALUE_SUFFIX: [proto/headwater/storage/metadata]
 breaking:
   use:
     - FILE

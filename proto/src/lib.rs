@@ -1,5 +1,5 @@
 //! The wire contract in Rust: messages, clients and servers made from
-//! `proto/headwater/**/*.proto`.
+//! `proto/headwater/v1` and `proto/headwater/internal`.
 //!
 //! Everything in `src/gen` is generated and committed, so that a build needs no protocol compiler.
 //! After a change of a `.proto` file run `cargo xtask codegen`; a test fails if that was forgotten.

@@ -21,6 +21,7 @@ pub mod limits;
 pub mod metadata;
 pub mod monitor;
 pub mod names;
+mod pb;
 pub mod placement;
 pub mod quorum;
 pub mod reason;

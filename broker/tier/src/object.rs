@@ -87,7 +87,7 @@ impl Footer {
                 .iter()
                 .map(|&(offset, ms)| wire::AppendMark {
                     offset: offset.get(),
-                    ms,
+                    time_ms: ms,
                 })
                 .collect(),
             latest_append_ms: self.latest_append_ms,
@@ -115,7 +115,7 @@ impl Footer {
         if !grows {
             return Err("has an index that does not grow".to_owned());
         }
-        let mark = |mark: &wire::AppendMark| Ok((offset(mark.offset)?, mark.ms));
+        let mark = |mark: &wire::AppendMark| Ok((offset(mark.offset)?, mark.time_ms));
         Ok(Footer {
             cluster: uuid(&message.cluster)?,
             key: PartitionKey {

@@ -92,7 +92,7 @@ impl Ownership {
 
     fn encode(&self) -> Bytes {
         let message = wire::Owner {
-            beside: self.beside.values().map(to_wire).collect(),
+            peers: self.beside.values().map(to_wire).collect(),
             ..to_wire(&self.own)
         };
         frame::encode(OWNER, &message)
@@ -211,7 +211,7 @@ fn to_wire(owner: &Owner) -> wire::Owner {
         broker_epoch: owner.epoch,
         broker: owner.broker,
         process: owner.process.into(),
-        beside: Vec::new(),
+        peers: Vec::new(),
     }
 }
 
@@ -220,7 +220,7 @@ fn decode(bytes: &[u8]) -> Result<Record, String> {
     Ok(Record {
         owner: from_wire(&message)?,
         beside: message
-            .beside
+            .peers
             .iter()
             .map(from_wire)
             .collect::<Result<_, _>>()?,

@@ -12,6 +12,7 @@
 
 mod chart;
 mod kafka;
+mod storage;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -42,6 +43,9 @@ fn repository() -> &'static Path {
 fn write(repository: &Path) -> Result<()> {
     write_folder(repository, OUTPUT, make(repository)?)?;
     write_folder(repository, KAFKA_OUTPUT, kafka::make(repository)?)?;
+    for (output, packages) in storage::OUTPUTS {
+        write_folder(repository, output, storage::generate(repository, packages)?)?;
+    }
     for (name, content) in headwater_crds::definitions() {
         fs::write(repository.join("crds").join(name), &content)?;
         println!("crds/{name}: {} bytes", content.len());
@@ -73,7 +77,9 @@ fn write_folder(repository: &Path, folder: &str, made: BTreeMap<PathBuf, Vec<u8>
 /// The files that belong into [`OUTPUT`], by name.
 fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let root = repository.join("proto");
-    let descriptors = protox::compile(protos(&root)?, [&root]).context("parsing .proto files")?;
+    let mut sources = protos(&root.join("headwater"))?;
+    sources.retain(|path| !path.starts_with(root.join(storage::SOURCE)));
+    let descriptors = protox::compile(sources, [&root]).context("parsing .proto files")?;
 
     let scratch = tempfile::tempdir()?;
     tonic_prost_build::configure()
@@ -83,11 +89,7 @@ fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
         .compile_fds(descriptors.clone())
         .context("generating Rust code")?;
 
-    let mut made = BTreeMap::new();
-    for file in fs::read_dir(scratch.path())? {
-        let file = file?;
-        made.insert(PathBuf::from(file.file_name()), fs::read(file.path())?);
-    }
+    let mut made = read_files(scratch.path())?;
     // Reflection has no use for comments and line numbers, which are most of the bytes.
     let mut descriptors = descriptors;
     // And what is internal is not shown to clients.
@@ -101,10 +103,20 @@ fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     Ok(made)
 }
 
-/// All `.proto` files of the contract, sorted.
-fn protos(root: &Path) -> Result<Vec<PathBuf>> {
+/// The contents of a directory's files, by name.
+fn read_files(directory: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
+    let mut files = BTreeMap::new();
+    for file in fs::read_dir(directory)? {
+        let file = file?;
+        files.insert(PathBuf::from(file.file_name()), fs::read(file.path())?);
+    }
+    Ok(files)
+}
+
+/// All `.proto` files below a directory, sorted.
+fn protos(directory: &Path) -> Result<Vec<PathBuf>> {
     let mut found = Vec::new();
-    let mut folders = vec![root.join("headwater")];
+    let mut folders = vec![directory.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder)? {
             let path = entry?.path();
@@ -133,15 +145,18 @@ mod tests {
         check_folder(KAFKA_OUTPUT, kafka::make(crate::repository()).unwrap());
     }
 
-    fn check_folder(folder: &str, made: BTreeMap<PathBuf, Vec<u8>>) {
-        let mut committed = BTreeMap::new();
-        for file in fs::read_dir(crate::repository().join(folder)).unwrap() {
-            let file = file.unwrap();
-            committed.insert(
-                PathBuf::from(file.file_name()),
-                fs::read(file.path()).unwrap(),
+    #[test]
+    fn the_committed_storage_messages_match_their_proto_files() {
+        for (output, packages) in storage::OUTPUTS {
+            check_folder(
+                output,
+                storage::generate(crate::repository(), packages).unwrap(),
             );
         }
+    }
+
+    fn check_folder(folder: &str, made: BTreeMap<PathBuf, Vec<u8>>) {
+        let committed = read_files(&crate::repository().join(folder)).unwrap();
         let differing: Vec<_> = made
             .keys()
             .chain(committed.keys())

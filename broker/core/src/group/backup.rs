@@ -10,6 +10,7 @@ use super::description::GroupDescription;
 use super::key::GroupKey;
 use super::state::CommittedOffset;
 use crate::metadata::WireError;
+use crate::pb::group as pb;
 
 /// The offsets of a group.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -18,34 +19,6 @@ pub struct GroupOffsets {
     pub key: GroupKey,
     /// Its place in each partition that has one.
     pub offsets: Vec<(PartitionKey, CommittedOffset)>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct BackupMessage {
-    #[prost(message, repeated, tag = "1")]
-    groups: Vec<GroupMessage>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct GroupMessage {
-    #[prost(string, tag = "1")]
-    group: String,
-    #[prost(message, repeated, tag = "2")]
-    offsets: Vec<OffsetMessage>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct OffsetMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    topic: Vec<u8>,
-    #[prost(uint32, tag = "2")]
-    partition: u32,
-    #[prost(uint64, tag = "3")]
-    offset: u64,
-    #[prost(uint32, optional, tag = "4")]
-    leader_epoch: Option<u32>,
-    #[prost(string, tag = "5")]
-    metadata: String,
 }
 
 impl From<&GroupDescription> for GroupOffsets {
@@ -60,19 +33,19 @@ impl From<&GroupDescription> for GroupOffsets {
 impl GroupOffsets {
     /// Encodes the offsets of groups; the same groups are the same bytes.
     pub fn encode(groups: &[GroupOffsets]) -> Vec<u8> {
-        let offset = |(partition, committed): &(PartitionKey, CommittedOffset)| OffsetMessage {
+        let offset = |(partition, committed): &(PartitionKey, CommittedOffset)| pb::OffsetBackup {
             topic: partition.topic.into(),
             partition: partition.index,
             offset: committed.offset.get(),
             leader_epoch: committed.leader_epoch.map(|epoch| epoch.0),
             metadata: committed.metadata.to_string(),
         };
-        let group = |group: &GroupOffsets| GroupMessage {
+        let group = |group: &GroupOffsets| pb::GroupBackup {
             group: group.key.to_string(),
             offsets: group.offsets.iter().map(offset).collect(),
         };
         let groups = groups.iter().map(group).collect();
-        BackupMessage { groups }.encode_to_vec()
+        pb::Backup { groups }.encode_to_vec()
     }
 
     /// Reads what [`GroupOffsets::encode`] gave.
@@ -83,8 +56,8 @@ impl GroupOffsets {
         let malformed = |what: &str, found: &dyn std::fmt::Display| {
             WireError::Malformed(format!("{what}: {found}"))
         };
-        let message = BackupMessage::decode(bytes).map_err(|error| malformed("offsets", &error))?;
-        let offset = |message: OffsetMessage| {
+        let message = pb::Backup::decode(bytes).map_err(|error| malformed("offsets", &error))?;
+        let offset = |message: pb::OffsetBackup| {
             let topic =
                 Uuid::from_slice(&message.topic).map_err(|error| malformed("topic", &error))?;
             let offset = i64::try_from(message.offset)
@@ -102,7 +75,7 @@ impl GroupOffsets {
             };
             Ok((partition, committed))
         };
-        let group = |message: GroupMessage| {
+        let group = |message: pb::GroupBackup| {
             let key =
                 GroupKey::parse(&message.group).map_err(|error| malformed("group", &error))?;
             let offsets = message.offsets.into_iter().map(offset);

@@ -18,8 +18,6 @@ mod tests;
 mod tier;
 mod topic;
 
-use std::collections::BTreeMap;
-
 pub(crate) use command::{decode_command, encode_command};
 use headwater_record::{LeaderEpoch, Offset};
 use headwater_settings::topic_settings;
@@ -29,6 +27,7 @@ use super::kafka_config::KafkaValues;
 use super::tier::TierHead;
 use super::topic_config::{TopicConfig, Value};
 use crate::names::{ProducerName, TopicName};
+use crate::pb::metadata as pb;
 
 /// Why persisted bytes are not what they should be, although their checksum is right.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -71,22 +70,9 @@ fn producer_name(text: &str) -> Result<ProducerName, WireError> {
     ProducerName::parse(text, "").map_err(|error| WireError::Malformed(error.to_string()))
 }
 
-/// The head of a partition in the tier.
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-struct HeadMessage {
-    #[prost(uint64, tag = "1")]
-    number: u64,
-    #[prost(uint32, tag = "2")]
-    leader_epoch: u32,
-    #[prost(uint64, tag = "3")]
-    start: u64,
-    #[prost(uint64, tag = "4")]
-    end: u64,
-}
-
-impl From<&TierHead> for HeadMessage {
-    fn from(head: &TierHead) -> HeadMessage {
-        HeadMessage {
+impl From<&TierHead> for pb::TierHead {
+    fn from(head: &TierHead) -> pb::TierHead {
+        pb::TierHead {
             number: head.number,
             leader_epoch: head.leader_epoch.0,
             start: head.start.get(),
@@ -95,7 +81,7 @@ impl From<&TierHead> for HeadMessage {
     }
 }
 
-impl HeadMessage {
+impl pb::TierHead {
     /// What was written; whether it can be a head is for the reader to judge.
     fn read(self) -> TierHead {
         TierHead {
@@ -109,31 +95,33 @@ impl HeadMessage {
 
 macro_rules! message {
     ($($name:ident: $type:ident = $tag:tt, $help:tt $columns:tt)*) => {
-        /// Settings of a topic as numbers. Absent is absent; retention is -1 without a bound.
-        #[derive(Clone, PartialEq, prost::Message)]
-        struct ConfigMessage {
-            $(#[prost(int64, optional, tag = $tag)] $name: Option<i64>,)*
-            #[prost(btree_map = "string, string", tag = "100")]
-            kafka: BTreeMap<String, String>,
-        }
-
-        impl From<&TopicConfig> for ConfigMessage {
-            fn from(config: &TopicConfig) -> ConfigMessage {
+        impl From<&TopicConfig> for pb::TopicConfig {
+            fn from(config: &TopicConfig) -> pb::TopicConfig {
                 let kafka = config.kafka.iter().map(|(key, value)| (key.into(), value.into())).collect();
-                let mut message = ConfigMessage { $($name: config.$name.map(Value::number),)* kafka };
+                let mut message = pb::TopicConfig { $($name: config.$name.map(Value::number),)* kafka };
                 message.compression = message.compression.map(|number| number - 1);
                 message
             }
         }
 
-        impl ConfigMessage {
-            fn read(message: Option<ConfigMessage>) -> Result<TopicConfig, WireError> {
+        impl pb::TopicConfig {
+            fn read(message: Option<pb::TopicConfig>) -> Result<TopicConfig, WireError> {
                 let mut message = message.unwrap_or_default();
                 // Kafka's numbers, which are those of the API less 1.
                 message.compression = message.compression.map(|number| number.saturating_add(1));
                 let kafka = KafkaValues::read(message.kafka).map_err(|key| malformed("invalid Kafka key", key))?;
                 Ok(TopicConfig { $($name: setting(stringify!($name), message.$name)?,)* kafka })
             }
+        }
+
+        #[test]
+        fn the_field_numbers_of_a_config_are_those_of_the_settings_table() {
+            $(
+                let config = pb::TopicConfig { $name: Some(0), ..pb::TopicConfig::default() };
+                let bytes = prost::Message::encode_to_vec(&config);
+                let (number, _) = prost::encoding::decode_key(&mut bytes.as_slice()).unwrap();
+                assert_eq!(number, $tag, stringify!($name));
+            )*
         }
     };
 }

@@ -4,8 +4,9 @@ use bytes::Bytes;
 use headwater_log::{crc32c, crc32c_append};
 use prost::Message as _;
 
-use super::voters::{Voters, VotersMessage};
+use super::voters::Voters;
 use crate::metadata::{Command, MetadataError, WireError, decode_command, newer, unreadable};
+use crate::pb::quorum as pb;
 
 /// Where an entry is. Two different entries never have the same position.
 ///
@@ -38,34 +39,15 @@ pub(super) enum Payload {
     Command(Bytes),
 }
 
-#[derive(Clone, PartialEq, prost::Message)]
-struct PayloadMessage {
-    #[prost(bytes = "bytes", optional, tag = "1")]
-    command: Option<Bytes>,
-    #[prost(message, optional, tag = "2")]
-    voters: Option<VotersMessage>,
-}
-
-/// An entry on the disk and between brokers.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct EntryMessage {
-    #[prost(uint64, tag = "1")]
-    term: u64,
-    #[prost(fixed32, tag = "2")]
-    checksum: u32,
-    #[prost(bytes = "bytes", tag = "3")]
-    payload: Bytes,
-}
-
 impl Entry {
     /// The entry at `at`, behind one with the checksum `before`.
     pub(super) fn new(at: Position, before: u32, payload: Payload) -> Entry {
         let (command, voters) = match payload {
             Payload::Begin => (None, None),
-            Payload::Voters(voters) => (None, Some(VotersMessage::from(&voters))),
+            Payload::Voters(voters) => (None, Some(pb::Voters::from(&voters))),
             Payload::Command(command) => (Some(command), None),
         };
-        let payload = Bytes::from(PayloadMessage { command, voters }.encode_to_vec());
+        let payload = Bytes::from(pb::EntryPayload { command, voters }.encode_to_vec());
         Entry {
             term: at.term,
             checksum: checksum(at, before, &payload),
@@ -98,8 +80,8 @@ impl Entry {
         Ok(self.read()?.voters.map(Voters::from))
     }
 
-    fn read(&self) -> Result<PayloadMessage, MetadataError> {
-        PayloadMessage::decode(self.payload.clone()).map_err(|error| unread(error.into()))
+    fn read(&self) -> Result<pb::EntryPayload, MetadataError> {
+        pb::EntryPayload::decode(self.payload.clone()).map_err(|error| unread(error.into()))
     }
 }
 
@@ -118,9 +100,9 @@ fn checksum(at: Position, before: u32, payload: &[u8]) -> u32 {
     crc32c_append(crc, payload)
 }
 
-impl From<&Entry> for EntryMessage {
-    fn from(entry: &Entry) -> EntryMessage {
-        EntryMessage {
+impl From<&Entry> for pb::Entry {
+    fn from(entry: &Entry) -> pb::Entry {
+        pb::Entry {
             term: entry.term,
             checksum: entry.checksum,
             payload: entry.payload.clone(),
@@ -128,8 +110,8 @@ impl From<&Entry> for EntryMessage {
     }
 }
 
-impl From<EntryMessage> for Entry {
-    fn from(message: EntryMessage) -> Entry {
+impl From<pb::Entry> for Entry {
+    fn from(message: pb::Entry) -> Entry {
         Entry {
             term: message.term,
             checksum: message.checksum,

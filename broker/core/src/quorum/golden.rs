@@ -1,13 +1,13 @@
 //! Raft messages and entries with every field set keep their bytes.
 
 use bytes::Bytes;
-use prost::Message as _;
 
-use super::entry::{Entry, EntryMessage, Payload, Position};
+use super::entry::{Entry, Payload, Position};
 use super::message::{Body, Message, Snapshot};
 use super::voters::Voters;
 use crate::golden::check;
 use crate::ids::BrokerId;
+use crate::pb::quorum as pb;
 
 const POSITION: Position = Position {
     term: 4,
@@ -73,9 +73,6 @@ fn messages_keep_their_bytes() {
 
 #[test]
 fn entry_payloads_keep_their_bytes() {
-    let payloads = entries().map(|entry| {
-        let bytes = EntryMessage::from(&entry).encode_to_vec();
-        bytes[7..].get(2..).unwrap_or_default().to_vec()
-    });
+    let payloads = entries().map(|entry| pb::Entry::from(&entry).payload.to_vec());
     check("quorum.EntryPayload", &payloads, Vec::clone, <[u8]>::to_vec);
 }

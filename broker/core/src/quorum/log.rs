@@ -6,13 +6,14 @@ use bytes::Bytes;
 use headwater_log::Disk;
 use prost::Message as _;
 
-use super::entry::{Entry, EntryMessage, Payload, Position, unread};
-use super::message::{Snapshot, SnapshotMessage};
+use super::entry::{Entry, Payload, Position, unread};
+use super::message::Snapshot;
 use super::voters::Voters;
 use crate::ids::BrokerId;
 use crate::metadata::{
     Contents, EntryLog, Format, Image, MetadataError, decode_image, encode_image, unreadable,
 };
+use crate::pb::quorum as pb;
 
 /// What [`Log::save`] has not been called for may still change.
 pub(super) struct Log {
@@ -58,7 +59,7 @@ impl Log {
             voters: Voters::default(),
             image: encode_image(image).into(),
         };
-        let bytes = SnapshotMessage::from(&snapshot).encode_to_vec();
+        let bytes = pb::Snapshot::from(&snapshot).encode_to_vec();
         let file = EntryLog::create(disk, Format::Quorum, 0, &bytes)?;
         Ok(Log::new(file, &snapshot))
     }
@@ -220,7 +221,7 @@ impl Log {
     fn frames(&self, from: usize) -> Vec<(u64, Vec<u8>)> {
         let numbered = (self.start.index + 1..).zip(&self.entries).skip(from);
         numbered
-            .map(|(index, entry)| (index, EntryMessage::from(entry).encode_to_vec()))
+            .map(|(index, entry)| (index, pb::Entry::from(entry).encode_to_vec()))
             .collect()
     }
 
@@ -248,7 +249,7 @@ impl Log {
         }
         let snapshot = self.snapshot(applied, image);
         let kept = self.place(applied + 1).expect("it is behind the start");
-        let bytes = SnapshotMessage::from(&snapshot).encode_to_vec();
+        let bytes = pb::Snapshot::from(&snapshot).encode_to_vec();
         let frames = self.frames(kept);
         if self.file.compact(applied, &bytes, &frames)? {
             self.entries.drain(..kept);
@@ -298,7 +299,7 @@ pub(super) fn found(
 }
 
 fn replace(file: &mut EntryLog, snapshot: &Snapshot) -> Result<(), MetadataError> {
-    let bytes = SnapshotMessage::from(snapshot).encode_to_vec();
+    let bytes = pb::Snapshot::from(snapshot).encode_to_vec();
     file.replace(Format::Quorum, snapshot.last.index, &bytes, &[])
 }
 
@@ -308,10 +309,10 @@ fn read(contents: &Contents<'_>) -> Result<(Snapshot, Vec<Entry>), MetadataError
         return Err(unreadable("it is the log of a broker that is alone"));
     }
     let first = &contents.snapshot;
-    let snapshot = SnapshotMessage::decode(bytes(first.frame.message));
+    let snapshot = pb::Snapshot::decode(bytes(first.frame.message));
     let snapshot = Snapshot::from(snapshot.map_err(|error| first.damaged(&error.to_string()))?);
     let entry = |entry: &crate::metadata::Entry<'_>| {
-        let message = EntryMessage::decode(bytes(entry.frame.message));
+        let message = pb::Entry::decode(bytes(entry.frame.message));
         message
             .map(Entry::from)
             .map_err(|error| entry.damaged(&error.to_string()))

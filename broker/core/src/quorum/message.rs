@@ -3,9 +3,11 @@
 use bytes::Bytes;
 use prost::Message as _;
 
-use super::entry::{Entry, EntryMessage, Position};
-use super::voters::{Voters, VotersMessage};
+use super::entry::{Entry, Position};
+use super::voters::Voters;
 use crate::metadata::WireError;
+use crate::pb::quorum as pb;
+use crate::pb::quorum::raft_message::Body as Kind;
 
 /// One message. It may get lost, come twice, or after later ones.
 #[derive(Clone, Debug)]
@@ -55,89 +57,6 @@ pub(super) struct Snapshot {
     pub(super) image: Bytes,
 }
 
-#[derive(Clone, PartialEq, prost::Message)]
-struct Envelope {
-    #[prost(uint64, tag = "1")]
-    term: u64,
-    #[prost(uint64, tag = "2")]
-    sent_ms: u64,
-    #[prost(uint64, tag = "3")]
-    echo_ms: u64,
-    #[prost(oneof = "Kind", tags = "4, 5, 6, 7, 8, 9")]
-    kind: Option<Kind>,
-}
-
-#[derive(Clone, PartialEq, prost::Oneof)]
-enum Kind {
-    #[prost(message, tag = "4")]
-    AskVote(AskVoteMessage),
-    #[prost(message, tag = "5")]
-    Vote(VoteMessage),
-    #[prost(message, tag = "6")]
-    Append(AppendMessage),
-    #[prost(message, tag = "7")]
-    Install(SnapshotMessage),
-    #[prost(message, tag = "8")]
-    Appended(AppendedMessage),
-    #[prost(message, tag = "9")]
-    TimeoutNow(()),
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct AskVoteMessage {
-    #[prost(uint64, tag = "1")]
-    last_term: u64,
-    #[prost(uint64, tag = "2")]
-    last_index: u64,
-    #[prost(bool, tag = "3")]
-    is_trial: bool,
-    #[prost(bool, tag = "4")]
-    is_transfer: bool,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct VoteMessage {
-    #[prost(bool, tag = "1")]
-    is_granted: bool,
-    #[prost(bool, tag = "2")]
-    is_trial: bool,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct AppendMessage {
-    #[prost(uint64, tag = "1")]
-    previous_term: u64,
-    #[prost(uint64, tag = "2")]
-    previous_index: u64,
-    #[prost(message, repeated, tag = "3")]
-    entries: Vec<EntryMessage>,
-    #[prost(uint64, tag = "4")]
-    committed: u64,
-}
-
-/// A snapshot on the disk and between brokers.
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct SnapshotMessage {
-    #[prost(uint64, tag = "1")]
-    term: u64,
-    #[prost(uint64, tag = "2")]
-    index: u64,
-    #[prost(fixed32, tag = "3")]
-    checksum: u32,
-    #[prost(message, optional, tag = "4")]
-    voters: Option<VotersMessage>,
-    #[prost(bytes = "bytes", tag = "5")]
-    image: Bytes,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct AppendedMessage {
-    #[prost(uint64, tag = "1")]
-    has: u64,
-    #[prost(bool, tag = "2")]
-    is_refused: bool,
-}
-
 impl Message {
     /// The form in which it travels.
     pub fn encode(&self) -> Vec<u8> {
@@ -146,77 +65,78 @@ impl Message {
                 last,
                 is_trial,
                 is_transfer,
-            } => Kind::AskVote(AskVoteMessage {
-                last_term: last.term,
-                last_index: last.index,
-                is_trial: *is_trial,
-                is_transfer: *is_transfer,
+            } => Kind::VoteRequest(pb::VoteRequest {
+                last_log_term: last.term,
+                last_log_index: last.index,
+                pre_vote: *is_trial,
+                leadership_transfer: *is_transfer,
             }),
             Body::Vote {
                 is_granted,
                 is_trial,
-            } => Kind::Vote(VoteMessage {
-                is_granted: *is_granted,
-                is_trial: *is_trial,
+            } => Kind::VoteResponse(pb::VoteResponse {
+                granted: *is_granted,
+                pre_vote: *is_trial,
             }),
             Body::Append {
                 previous,
                 entries,
                 committed,
-            } => Kind::Append(AppendMessage {
-                previous_term: previous.term,
-                previous_index: previous.index,
-                entries: entries.iter().map(EntryMessage::from).collect(),
-                committed: *committed,
+            } => Kind::AppendRequest(pb::AppendRequest {
+                prev_log_term: previous.term,
+                prev_log_index: previous.index,
+                entries: entries.iter().map(pb::Entry::from).collect(),
+                commit_index: *committed,
             }),
-            Body::TimeoutNow => Kind::TimeoutNow(()),
-            Body::Install(snapshot) => Kind::Install(snapshot.into()),
-            Body::Appended { has, is_refused } => Kind::Appended(AppendedMessage {
-                has: *has,
-                is_refused: *is_refused,
+            Body::TimeoutNow => Kind::TimeoutNow(pb::TimeoutNow {}),
+            Body::Install(snapshot) => Kind::InstallSnapshot(snapshot.into()),
+            Body::Appended { has, is_refused } => Kind::AppendResponse(pb::AppendResponse {
+                match_index: *has,
+                rejected: *is_refused,
             }),
         };
-        let envelope = Envelope {
+        let envelope = pb::RaftMessage {
             term: self.term,
             sent_ms: self.sent_ms,
             echo_ms: self.echo_ms,
-            kind: Some(kind),
+            body: Some(kind),
         };
         envelope.encode_to_vec()
     }
 
     /// Reads what [`Message::encode`] has made.
     pub fn decode(bytes: Bytes) -> Result<Message, WireError> {
-        let envelope = Envelope::decode(bytes)?;
-        let kind = envelope.kind.ok_or_else(|| {
+        let envelope = pb::RaftMessage::decode(bytes)?;
+        let kind = envelope.body.ok_or_else(|| {
             WireError::Malformed("a message of the quorum says nothing that is known".to_owned())
         })?;
         let body = match kind {
-            Kind::AskVote(ask) => Body::AskVote {
+            Kind::VoteRequest(ask) => Body::AskVote {
                 last: Position {
-                    term: ask.last_term,
-                    index: ask.last_index,
+                    term: ask.last_log_term,
+                    index: ask.last_log_index,
                 },
-                is_trial: ask.is_trial,
-                is_transfer: ask.is_transfer,
+                is_trial: ask.pre_vote,
+                is_transfer: ask.leadership_transfer,
             },
-            Kind::Vote(vote) => Body::Vote {
-                is_granted: vote.is_granted,
-                is_trial: vote.is_trial,
+            Kind::VoteResponse(vote) => Body::Vote {
+                is_granted: vote.granted,
+                is_trial: vote.pre_vote,
             },
-            Kind::Append(append) => Body::Append {
+            Kind::AppendRequest(append) => Body::Append {
                 previous: Position {
-                    term: append.previous_term,
-                    index: append.previous_index,
+                    term: append.prev_log_term,
+                    index: append.prev_log_index,
                 },
                 entries: append.entries.into_iter().map(Entry::from).collect(),
-                committed: append.committed,
+                committed: append.commit_index,
             },
-            Kind::TimeoutNow(()) => Body::TimeoutNow,
-            Kind::Install(snapshot) => Body::Install(snapshot.into()),
-            Kind::Appended(AppendedMessage { has, is_refused }) => {
-                Body::Appended { has, is_refused }
-            }
+            Kind::TimeoutNow(pb::TimeoutNow {}) => Body::TimeoutNow,
+            Kind::InstallSnapshot(snapshot) => Body::Install(snapshot.into()),
+            Kind::AppendResponse(response) => Body::Appended {
+                has: response.match_index,
+                is_refused: response.rejected,
+            },
         };
         Ok(Message {
             term: envelope.term,
@@ -227,9 +147,9 @@ impl Message {
     }
 }
 
-impl From<&Snapshot> for SnapshotMessage {
-    fn from(snapshot: &Snapshot) -> SnapshotMessage {
-        SnapshotMessage {
+impl From<&Snapshot> for pb::Snapshot {
+    fn from(snapshot: &Snapshot) -> pb::Snapshot {
+        pb::Snapshot {
             term: snapshot.last.term,
             index: snapshot.last.index,
             checksum: snapshot.checksum,
@@ -239,8 +159,8 @@ impl From<&Snapshot> for SnapshotMessage {
     }
 }
 
-impl From<SnapshotMessage> for Snapshot {
-    fn from(message: SnapshotMessage) -> Snapshot {
+impl From<pb::Snapshot> for Snapshot {
+    fn from(message: pb::Snapshot) -> Snapshot {
         Snapshot {
             last: Position {
                 term: message.term,

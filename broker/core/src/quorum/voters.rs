@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::ids::BrokerId;
+use crate::pb::quorum as pb;
 
 /// The brokers of which a majority decides. While the set changes, a majority of either set is needed (joint consensus).
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -11,14 +12,6 @@ pub struct Voters {
     pub present: BTreeSet<BrokerId>,
     /// Those who voted before; empty once the change is done.
     pub former: BTreeSet<BrokerId>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct VotersMessage {
-    #[prost(uint32, repeated, tag = "1")]
-    present: Vec<u32>,
-    #[prost(uint32, repeated, tag = "2")]
-    former: Vec<u32>,
 }
 
 impl Voters {
@@ -57,22 +50,22 @@ impl Voters {
     }
 }
 
-impl From<&Voters> for VotersMessage {
-    fn from(voters: &Voters) -> VotersMessage {
+impl From<&Voters> for pb::Voters {
+    fn from(voters: &Voters) -> pb::Voters {
         let ids = |set: &BTreeSet<BrokerId>| set.iter().map(|broker| broker.0).collect();
-        VotersMessage {
-            present: ids(&voters.present),
-            former: ids(&voters.former),
+        pb::Voters {
+            incoming: ids(&voters.present),
+            outgoing: ids(&voters.former),
         }
     }
 }
 
-impl From<VotersMessage> for Voters {
-    fn from(message: VotersMessage) -> Voters {
+impl From<pb::Voters> for Voters {
+    fn from(message: pb::Voters) -> Voters {
         let set = |ids: Vec<u32>| ids.into_iter().map(BrokerId).collect();
         Voters {
-            present: set(message.present),
-            former: set(message.former),
+            present: set(message.incoming),
+            former: set(message.outgoing),
         }
     }
 }
@@ -82,9 +75,9 @@ mod tests {
     use super::*;
 
     fn voters(present: &[u32], former: &[u32]) -> Voters {
-        VotersMessage {
-            present: present.to_vec(),
-            former: former.to_vec(),
+        pb::Voters {
+            incoming: present.to_vec(),
+            outgoing: former.to_vec(),
         }
         .into()
     }

@@ -100,7 +100,7 @@ fn a_footer_keeps_its_bytes() {
         max_timestamp_ms: 11,
         append_marks: vec![AppendMark {
             offset: 12,
-            ms: -12,
+            time_ms: -12,
         }],
         latest_append_ms: Some(13),
         producers: Some(Vec::new()),
@@ -128,7 +128,7 @@ fn the_objects_of_a_cluster_keep_their_bytes() {
         broker_epoch: 300,
         broker,
         process: id(3),
-        beside: peers,
+        peers,
     };
     check("Owner", owner(1, vec![owner(2, Vec::new())]));
 }

@@ -38,4 +38,4 @@ pub(super) use generation::{Profile, Share};
 pub(super) use group::ClassicGroup;
 pub(super) use groups::ClassicGroups;
 pub use join::check_session_timeout;
-pub(super) use record::{GenerationMessage, generation_message, read_generation};
+pub(super) use record::{generation_message, read_generation};

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
@@ -14,56 +13,10 @@ use crate::group::state::Client;
 use crate::group::subscription::Subscription;
 use crate::ids::PartitionIdx;
 use crate::metadata::WireError;
+use crate::pb::group as pb;
 
-#[derive(Clone, PartialEq, prost::Message)]
-pub(in crate::group) struct GenerationMessage {
-    #[prost(uint64, tag = "1")]
-    epoch: u64,
-    #[prost(string, tag = "2")]
-    protocol_type: String,
-    #[prost(string, tag = "3")]
-    protocol: String,
-    #[prost(string, tag = "4")]
-    leader: String,
-    #[prost(message, repeated, tag = "5")]
-    members: Vec<ShareMessage>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct ShareMessage {
-    #[prost(string, tag = "1")]
-    id: String,
-    #[prost(string, optional, tag = "2")]
-    instance: Option<String>,
-    #[prost(string, tag = "3")]
-    client_id: String,
-    #[prost(string, tag = "4")]
-    client_address: String,
-    #[prost(string, repeated, tag = "5")]
-    topics: Vec<String>,
-    #[prost(uint32, tag = "6")]
-    session_timeout_ms: u32,
-    #[prost(uint32, tag = "7")]
-    rebalance_timeout_ms: u32,
-    #[prost(bytes = "bytes", tag = "8")]
-    metadata: Bytes,
-    #[prost(bytes = "bytes", tag = "9")]
-    assignment: Bytes,
-    #[prost(message, repeated, tag = "10")]
-    partitions: Vec<PartitionsMessage>,
-}
-
-/// Partitions of one topic.
-#[derive(Clone, PartialEq, prost::Message)]
-struct PartitionsMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    topic: Vec<u8>,
-    #[prost(uint32, repeated, tag = "2")]
-    partitions: Vec<u32>,
-}
-
-pub(in crate::group) fn generation_message(generation: &Generation) -> GenerationMessage {
-    GenerationMessage {
+pub(in crate::group) fn generation_message(generation: &Generation) -> pb::Generation {
+    pb::Generation {
         epoch: generation.epoch.0,
         protocol_type: generation.protocol_type.clone(),
         protocol: generation.protocol.clone(),
@@ -72,22 +25,22 @@ pub(in crate::group) fn generation_message(generation: &Generation) -> Generatio
     }
 }
 
-fn share_message((id, share): (&MemberId, &Share)) -> ShareMessage {
+fn share_message((id, share): (&MemberId, &Share)) -> pb::ClassicMember {
     let mut partitions: BTreeMap<Uuid, Vec<u32>> = BTreeMap::new();
     for partition in &share.assigned.partitions {
         let known = partitions.entry(partition.topic).or_default();
         known.push(partition.index);
     }
     let partitions = partitions.into_iter();
-    let partitions = partitions.map(|(topic, partitions)| PartitionsMessage {
+    let partitions = partitions.map(|(topic, partitions)| pb::TopicPartitions {
         topic: topic.as_bytes().to_vec(),
         partitions,
     });
     let profile = &share.profile;
     let topics = profile.subscription.topics().iter();
-    ShareMessage {
+    pb::ClassicMember {
         id: id.to_string(),
-        instance: profile.instance.as_ref().map(ToString::to_string),
+        instance_id: profile.instance.as_ref().map(ToString::to_string),
         client_id: profile.client.id.clone(),
         client_address: profile.client.address.clone(),
         topics: topics.map(|name| name.as_str().to_owned()).collect(),
@@ -99,9 +52,7 @@ fn share_message((id, share): (&MemberId, &Share)) -> ShareMessage {
     }
 }
 
-pub(in crate::group) fn read_generation(
-    message: GenerationMessage,
-) -> Result<Generation, WireError> {
+pub(in crate::group) fn read_generation(message: pb::Generation) -> Result<Generation, WireError> {
     let members = message.members.into_iter().map(read_share);
     let generation = Generation {
         epoch: epoch(message.epoch)?,
@@ -119,14 +70,14 @@ pub(in crate::group) fn read_generation(
     }
 }
 
-fn read_share(message: ShareMessage) -> Result<(MemberId, Share), WireError> {
+fn read_share(message: pb::ClassicMember) -> Result<(MemberId, Share), WireError> {
     let mut partitions: Vec<PartitionKey> = Vec::new();
     for known in message.partitions {
         let topic = topic_id(&known.topic)?;
         let keys = known.partitions.into_iter();
         partitions.extend(keys.map(|index| topic.partition(PartitionIdx(index))));
     }
-    let instance = message.instance.as_deref().map(InstanceId::new);
+    let instance = message.instance_id.as_deref().map(InstanceId::new);
     let profile = Profile {
         instance: instance.transpose().map_err(bad_key)?,
         client: Client {

@@ -6,6 +6,7 @@ use prost::Message as _;
 use super::State;
 use crate::ids::{BrokerId, ClusterId, IncarnationId, StorageId};
 use crate::limits::{BOOT_ID_BYTES_MAX, INCARNATIONS_MAX};
+use crate::pb::metadata as pb;
 
 /// Bytes before the message: magic, format version (u32), length of the message (u32), CRC-32C
 /// (u32) of everything else. Little-endian.
@@ -13,27 +14,6 @@ const HEADER_BYTES: usize = 20;
 /// The version that this program writes and the newest that it reads.
 pub(super) const FORMAT_VERSION: u32 = 1;
 const MAGIC: &[u8; 8] = b"HWIDENTY";
-
-/// Tags are frozen.
-#[derive(Clone, PartialEq, prost::Message)]
-struct IdentityMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    storage: Vec<u8>,
-    /// Empty: belongs to no cluster yet.
-    #[prost(bytes = "vec", tag = "2")]
-    cluster: Vec<u8>,
-    /// 0: not registered yet.
-    #[prost(uint32, tag = "3")]
-    broker: u32,
-    #[prost(string, tag = "4")]
-    boot_id: String,
-    #[prost(bytes = "vec", repeated, tag = "5")]
-    incarnations: Vec<Vec<u8>>,
-    #[prost(int64, optional, tag = "6")]
-    last_wall_ms: Option<i64>,
-    #[prost(bool, tag = "7")]
-    clean: bool,
-}
 
 /// Why bytes are not an identity.
 pub(super) enum FileError {
@@ -44,7 +24,7 @@ pub(super) enum FileError {
 }
 
 pub(super) fn encode(state: &State) -> Vec<u8> {
-    let message = IdentityMessage {
+    let message = pb::Identity {
         storage: state.storage.0.into(),
         cluster: state
             .cluster
@@ -52,8 +32,8 @@ pub(super) fn encode(state: &State) -> Vec<u8> {
         broker: state.broker.map_or(0, |broker| broker.0),
         boot_id: state.boot_id.clone(),
         incarnations: state.incarnations.iter().map(|id| id.0.into()).collect(),
-        last_wall_ms: state.last_wall_ms,
-        clean: state.clean,
+        last_write_time_ms: state.last_wall_ms,
+        clean_shutdown: state.clean,
     };
     let message = message.encode_to_vec();
     let len = u32::try_from(message.len()).expect("an identity's parts are bounded");
@@ -95,7 +75,7 @@ pub(super) fn decode(bytes: &[u8]) -> Result<State, FileError> {
 }
 
 fn read_message(bytes: &[u8]) -> Result<State, String> {
-    let message = IdentityMessage::decode(bytes).map_err(|error| error.to_string())?;
+    let message = pb::Identity::decode(bytes).map_err(|error| error.to_string())?;
     let incarnation = |id: &Vec<u8>| IncarnationId::from_slice(id).ok_or("bad incarnation id");
     if message.incarnations.len() > INCARNATIONS_MAX {
         return Err(format!("{} incarnations", message.incarnations.len()));
@@ -117,8 +97,8 @@ fn read_message(bytes: &[u8]) -> Result<State, String> {
             .iter()
             .map(incarnation)
             .collect::<Result<_, _>>()?,
-        last_wall_ms: message.last_wall_ms,
-        clean: message.clean,
+        last_wall_ms: message.last_write_time_ms,
+        clean: message.clean_shutdown,
     })
 }
 

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use prost::Message as _;
 
-use super::duty::{TokenMessage, duty_number, read_duty};
+use super::duty::{duty_number, read_duty};
 use super::impairment::{impairment_number, read_impairment};
-use super::topic::{TombstoneMessage, TopicDefaultsMessage, TopicMessage};
 use super::{WireError, id, malformed, producer_name, topic_name};
 use headwater_record::LeaderEpoch;
 
@@ -20,104 +19,7 @@ use crate::metadata::image::Image;
 use crate::metadata::parts::{Broker, Cluster, DisruptionToken, NamedProducer};
 use crate::metadata::tier::RestoredFrom;
 use crate::names::TopicName;
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct ImageMessage {
-    #[prost(uint32, tag = "1")]
-    feature_level: u32,
-    #[prost(uint64, tag = "2")]
-    revision: u64,
-    #[prost(message, optional, tag = "3")]
-    cluster: Option<ClusterMessage>,
-    #[prost(message, repeated, tag = "4")]
-    brokers: Vec<BrokerMessage>,
-    #[prost(message, repeated, tag = "5")]
-    topics: Vec<TopicMessage>,
-    #[prost(message, repeated, tag = "6")]
-    tombstones: Vec<TombstoneMessage>,
-    #[prost(message, repeated, tag = "7")]
-    named_producers: Vec<NamedProducerMessage>,
-    #[prost(uint32, tag = "8")]
-    next_broker: u32,
-    #[prost(int64, tag = "9")]
-    next_producer: i64,
-    #[prost(message, optional, tag = "10")]
-    restored_from: Option<RestoredFromMessage>,
-    #[prost(message, optional, tag = "11")]
-    topic_defaults: Option<TopicDefaultsMessage>,
-    #[prost(message, optional, tag = "12")]
-    groups_topic: Option<TopicMessage>,
-    #[prost(uint32, tag = "13")]
-    first_leader_epoch: u32,
-    #[prost(message, repeated, tag = "14")]
-    retired: Vec<RetiredMessage>,
-    #[prost(message, optional, tag = "15")]
-    disruption_token: Option<TokenMessage>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct RetiredMessage {
-    #[prost(uint32, tag = "1")]
-    broker: u32,
-    #[prost(bytes = "vec", tag = "2")]
-    storage: Vec<u8>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct ClusterMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    id: Vec<u8>,
-    #[prost(bytes = "vec", tag = "2")]
-    first_storage: Vec<u8>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct RestoredFromMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    cluster: Vec<u8>,
-    #[prost(bool, tag = "2")]
-    adopted: bool,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct BrokerMessage {
-    #[prost(uint32, tag = "1")]
-    id: u32,
-    #[prost(bytes = "vec", tag = "2")]
-    storage: Vec<u8>,
-    #[prost(string, tag = "3")]
-    node_name: String,
-    #[prost(string, tag = "4")]
-    version: String,
-    #[prost(uint64, tag = "5")]
-    epoch: u64,
-    #[prost(bytes = "vec", tag = "6")]
-    incarnation: Vec<u8>,
-    #[prost(uint32, tag = "7")]
-    feature_level_max: u32,
-    #[prost(btree_map = "string, string", tag = "8")]
-    addresses: BTreeMap<String, String>,
-    #[prost(bool, tag = "9")]
-    fenced: bool,
-    #[prost(uint32, tag = "10")]
-    duty: u32,
-    #[prost(string, tag = "11")]
-    rack: String,
-    #[prost(uint32, tag = "12")]
-    impairment: u32,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct NamedProducerMessage {
-    #[prost(string, tag = "1")]
-    name: String,
-    #[prost(int64, tag = "2")]
-    id: i64,
-    #[prost(int32, tag = "3")]
-    epoch: i32,
-    #[prost(int64, tag = "4")]
-    last_used_ms: i64,
-}
+use crate::pb::metadata as pb;
 
 impl Image {
     /// The image in its persisted form, see `docs/format/metadata.md`. Equal images have equal
@@ -134,7 +36,7 @@ impl Image {
 }
 
 pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
-    let broker = |broker: &Broker| BrokerMessage {
+    let broker = |broker: &Broker| pb::Broker {
         id: broker.id.0,
         storage: broker.storage.0.into(),
         node_name: broker.node_name.clone(),
@@ -144,14 +46,14 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         feature_level_max: broker.feature_level_max,
         addresses: broker.addresses.clone(),
         fenced: broker.fenced,
-        duty: duty_number(broker.duty),
+        admin_state: duty_number(broker.duty),
         rack: broker.rack.clone(),
         impairment: impairment_number(broker.impairment),
     };
-    let message = ImageMessage {
+    let message = pb::Image {
         feature_level: image.feature_level,
         revision: image.revision.0,
-        cluster: image.cluster.map(|cluster| ClusterMessage {
+        cluster: image.cluster.map(|cluster| pb::Cluster {
             id: cluster.id.0.into(),
             first_storage: cluster.first_storage.0.into(),
         }),
@@ -159,7 +61,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         retired: image
             .retired
             .iter()
-            .map(|(storage, broker)| RetiredMessage {
+            .map(|(storage, broker)| pb::RetiredBroker {
                 broker: broker.0,
                 storage: storage.0.into(),
             })
@@ -169,7 +71,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         named_producers: image
             .named_producers
             .iter()
-            .map(|(name, producer)| NamedProducerMessage {
+            .map(|(name, producer)| pb::NamedProducer {
                 name: name.to_string(),
                 id: producer.id.0,
                 epoch: producer.epoch.into(),
@@ -179,13 +81,13 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         next_broker: image.next_broker.0,
         next_producer: image.next_producer.0,
         first_leader_epoch: image.first_leader_epoch.0,
-        restored_from: image.restored_from.map(|from| RestoredFromMessage {
+        restored_from: image.restored_from.map(|from| pb::RestoreSource {
             cluster: from.cluster.0.into(),
             adopted: from.adopted,
         }),
         topic_defaults: image.topic_defaults.as_ref().map(Into::into),
         groups_topic: image.groups_topic.as_deref().map(Into::into),
-        disruption_token: image.disruption_token.map(|token| TokenMessage {
+        disruption_token: image.disruption_token.map(|token| pb::DisruptionToken {
             broker: token.broker.0,
             time_ms: token.expire_time_ms,
         }),
@@ -194,7 +96,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
 }
 
 pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
-    let message = ImageMessage::decode(bytes)?;
+    let message = pb::Image::decode(bytes)?;
     if message.feature_level > FEATURE_LEVEL {
         let (found, known) = (message.feature_level.into(), FEATURE_LEVEL.into());
         return Err(WireError::Newer {
@@ -223,7 +125,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
         groups_topic: None,
         topic_defaults: message
             .topic_defaults
-            .map(TopicDefaultsMessage::read)
+            .map(pb::TopicDefaults::read)
             .transpose()?,
         names: BTreeMap::new(),
         tombstones: BTreeMap::new(),
@@ -247,7 +149,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
             return Err(malformed("broker id", "not below the next, or twice there"));
         }
     }
-    for RetiredMessage { broker, storage } in message.retired {
+    for pb::RetiredBroker { broker, storage } in message.retired {
         let storage = id("storage id", &storage, StorageId::from_slice)?;
         image.retired.insert(storage, BrokerId(broker));
     }
@@ -290,21 +192,21 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     Ok(image)
 }
 
-fn read_cluster(message: &ClusterMessage) -> Result<Cluster, WireError> {
+fn read_cluster(message: &pb::Cluster) -> Result<Cluster, WireError> {
     Ok(Cluster {
         id: id("cluster id", &message.id, ClusterId::from_slice)?,
         first_storage: id("storage id", &message.first_storage, StorageId::from_slice)?,
     })
 }
 
-fn read_restored_from(message: &RestoredFromMessage) -> Result<RestoredFrom, WireError> {
+fn read_restored_from(message: &pb::RestoreSource) -> Result<RestoredFrom, WireError> {
     Ok(RestoredFrom {
         cluster: id("cluster id", &message.cluster, ClusterId::from_slice)?,
         adopted: message.adopted,
     })
 }
 
-fn read_broker(message: BrokerMessage) -> Result<Broker, WireError> {
+fn read_broker(message: pb::Broker) -> Result<Broker, WireError> {
     Ok(Broker {
         id: BrokerId(message.id),
         storage: id("storage id", &message.storage, StorageId::from_slice)?,
@@ -319,7 +221,7 @@ fn read_broker(message: BrokerMessage) -> Result<Broker, WireError> {
         feature_level_max: message.feature_level_max,
         addresses: message.addresses,
         fenced: message.fenced,
-        duty: read_duty(message.duty)?,
+        duty: read_duty(message.admin_state)?,
         rack: message.rack,
         impairment: read_impairment(message.impairment)?,
         replicas: 0,

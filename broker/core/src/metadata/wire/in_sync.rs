@@ -5,49 +5,18 @@ use headwater_record::LeaderEpoch;
 use super::{WireError, id};
 use crate::ids::{BrokerEpoch, BrokerId, PartitionIdx, Peer, TopicId};
 use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
+use crate::pb::metadata as pb;
 
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-pub(super) struct PeerMessage {
-    #[prost(uint32, tag = "1")]
-    broker: u32,
-    #[prost(uint64, tag = "2")]
-    epoch: u64,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct ChangeInSyncMessage {
-    #[prost(uint32, tag = "1")]
-    broker: u32,
-    #[prost(message, repeated, tag = "2")]
-    changes: Vec<InSyncChangeMessage>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct InSyncChangeMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    topic: Vec<u8>,
-    #[prost(uint32, tag = "2")]
-    partition: u32,
-    #[prost(uint32, tag = "3")]
-    leader_epoch: u32,
-    #[prost(uint32, tag = "4")]
-    partition_epoch: u32,
-    #[prost(message, repeated, tag = "5")]
-    in_sync: Vec<PeerMessage>,
-    #[prost(message, optional, tag = "6")]
-    resigns_for: Option<PeerMessage>,
-}
-
-impl From<&Peer> for PeerMessage {
-    fn from(peer: &Peer) -> PeerMessage {
-        PeerMessage {
+impl From<&Peer> for pb::BrokerRegistration {
+    fn from(peer: &Peer) -> pb::BrokerRegistration {
+        pb::BrokerRegistration {
             broker: peer.broker.0,
             epoch: peer.epoch.0,
         }
     }
 }
 
-impl PeerMessage {
+impl pb::BrokerRegistration {
     pub(super) fn read(self) -> Peer {
         Peer {
             broker: BrokerId(self.broker),
@@ -56,18 +25,18 @@ impl PeerMessage {
     }
 }
 
-impl From<&ChangeInSync> for ChangeInSyncMessage {
-    fn from(change: &ChangeInSync) -> ChangeInSyncMessage {
-        ChangeInSyncMessage {
+impl From<&ChangeInSync> for pb::AlterIsr {
+    fn from(change: &ChangeInSync) -> pb::AlterIsr {
+        pb::AlterIsr {
             broker: change.broker.0,
             changes: change.changes.iter().map(Into::into).collect(),
         }
     }
 }
 
-impl ChangeInSyncMessage {
+impl pb::AlterIsr {
     pub(super) fn read(self) -> Result<ChangeInSync, WireError> {
-        let changes = self.changes.into_iter().map(InSyncChangeMessage::read);
+        let changes = self.changes.into_iter().map(pb::IsrChange::read);
         Ok(ChangeInSync {
             broker: BrokerId(self.broker),
             changes: changes.collect::<Result<_, _>>()?,
@@ -75,28 +44,32 @@ impl ChangeInSyncMessage {
     }
 }
 
-impl From<&InSyncChange> for InSyncChangeMessage {
-    fn from(change: &InSyncChange) -> InSyncChangeMessage {
-        InSyncChangeMessage {
+impl From<&InSyncChange> for pb::IsrChange {
+    fn from(change: &InSyncChange) -> pb::IsrChange {
+        pb::IsrChange {
             topic: change.partition.topic.into(),
             partition: change.partition.index,
             leader_epoch: change.leader_epoch.0,
             partition_epoch: change.partition_epoch,
-            in_sync: change.in_sync.iter().map(Into::into).collect(),
-            resigns_for: change.resigns_for.as_ref().map(Into::into),
+            followers: change.in_sync.iter().map(Into::into).collect(),
+            successor: change.resigns_for.as_ref().map(Into::into),
         }
     }
 }
 
-impl InSyncChangeMessage {
+impl pb::IsrChange {
     fn read(self) -> Result<InSyncChange, WireError> {
         let topic = id("topic id", &self.topic, TopicId::from_slice)?;
         Ok(InSyncChange {
             partition: topic.partition(PartitionIdx(self.partition)),
             leader_epoch: LeaderEpoch(self.leader_epoch),
             partition_epoch: self.partition_epoch,
-            in_sync: self.in_sync.into_iter().map(PeerMessage::read).collect(),
-            resigns_for: self.resigns_for.map(PeerMessage::read),
+            in_sync: self
+                .followers
+                .into_iter()
+                .map(pb::BrokerRegistration::read)
+                .collect(),
+            resigns_for: self.successor.map(pb::BrokerRegistration::read),
         })
     }
 }

@@ -2,48 +2,22 @@
 
 use headwater_record::{LeaderEpoch, Offset};
 
-use super::in_sync::PeerMessage;
 use super::{WireError, id};
 use crate::ids::{PartitionIdx, TopicId};
 use crate::metadata::log_ends::TellLogEnds;
 use crate::metadata::parts::LogEnd;
+use crate::pb::metadata as pb;
 
-#[derive(Clone, Copy, PartialEq, prost::Message)]
-pub(super) struct LogEndMessage {
-    #[prost(uint32, optional, tag = "1")]
-    leader_epoch: Option<u32>,
-    #[prost(uint64, tag = "2")]
-    offset: u64,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct TellLogEndsMessage {
-    #[prost(message, optional, tag = "1")]
-    broker: Option<PeerMessage>,
-    #[prost(message, repeated, tag = "2")]
-    ends: Vec<PartitionEndMessage>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct PartitionEndMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    topic: Vec<u8>,
-    #[prost(uint32, tag = "2")]
-    partition: u32,
-    #[prost(message, optional, tag = "3")]
-    end: Option<LogEndMessage>,
-}
-
-impl From<&LogEnd> for LogEndMessage {
-    fn from(end: &LogEnd) -> LogEndMessage {
-        LogEndMessage {
+impl From<&LogEnd> for pb::LogEnd {
+    fn from(end: &LogEnd) -> pb::LogEnd {
+        pb::LogEnd {
             leader_epoch: end.leader_epoch.map(|epoch| epoch.0),
             offset: end.offset.get(),
         }
     }
 }
 
-impl LogEndMessage {
+impl pb::LogEnd {
     pub(super) fn read(self) -> LogEnd {
         LogEnd {
             leader_epoch: self.leader_epoch.map(LeaderEpoch),
@@ -52,21 +26,21 @@ impl LogEndMessage {
     }
 }
 
-impl From<&TellLogEnds> for TellLogEndsMessage {
-    fn from(told: &TellLogEnds) -> TellLogEndsMessage {
-        let ends = told.ends.iter().map(|(key, end)| PartitionEndMessage {
+impl From<&TellLogEnds> for pb::ReportLogEnds {
+    fn from(told: &TellLogEnds) -> pb::ReportLogEnds {
+        let ends = told.ends.iter().map(|(key, end)| pb::PartitionLogEnd {
             topic: key.topic.into(),
             partition: key.index,
             end: Some(end.into()),
         });
-        TellLogEndsMessage {
+        pb::ReportLogEnds {
             broker: Some((&told.broker).into()),
             ends: ends.collect(),
         }
     }
 }
 
-impl TellLogEndsMessage {
+impl pb::ReportLogEnds {
     pub(super) fn read(self) -> Result<TellLogEnds, WireError> {
         let ends = self.ends.into_iter().map(|one| {
             let topic = id("topic id", &one.topic, TopicId::from_slice)?;

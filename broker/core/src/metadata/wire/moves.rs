@@ -6,84 +6,37 @@ use super::{WireError, id};
 use crate::ids::{BrokerId, PartitionIdx, TopicId};
 use crate::metadata::election::{ElectLeaders, ElectionKind};
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
+use crate::pb::metadata as pb;
 
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct MoveReplicasMessage {
-    #[prost(message, repeated, tag = "1")]
-    moves: Vec<ReplicaMoveMessage>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct ReplicaMoveMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    topic: Vec<u8>,
-    #[prost(uint32, tag = "2")]
-    partition: u32,
-    #[prost(uint32, repeated, tag = "3")]
-    replicas: Vec<u32>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct LeadWithLossMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    topic: Vec<u8>,
-    #[prost(uint32, tag = "2")]
-    partition: u32,
-    #[prost(uint32, tag = "3")]
-    broker: u32,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct AssignmentMessage {
-    #[prost(uint32, repeated, tag = "1")]
-    replicas: Vec<u32>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct ElectLeadersMessage {
-    #[prost(bool, tag = "1")]
-    unclean: bool,
-    #[prost(message, repeated, tag = "2")]
-    partitions: Vec<PartitionKeyMessage>,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct PartitionKeyMessage {
-    #[prost(bytes = "vec", tag = "1")]
-    topic: Vec<u8>,
-    #[prost(uint32, tag = "2")]
-    partition: u32,
-}
-
-impl From<&Vec<BrokerId>> for AssignmentMessage {
-    fn from(replicas: &Vec<BrokerId>) -> AssignmentMessage {
+impl From<&Vec<BrokerId>> for pb::Assignment {
+    fn from(replicas: &Vec<BrokerId>) -> pb::Assignment {
         let replicas = replicas.iter().map(|broker| broker.0).collect();
-        AssignmentMessage { replicas }
+        pb::Assignment { replicas }
     }
 }
 
-impl AssignmentMessage {
+impl pb::Assignment {
     pub(super) fn read(&self) -> Vec<BrokerId> {
         self.replicas.iter().copied().map(BrokerId).collect()
     }
 }
 
-impl From<&ElectLeaders> for ElectLeadersMessage {
-    fn from(elect: &ElectLeaders) -> ElectLeadersMessage {
-        let message = |key: &PartitionKey| PartitionKeyMessage {
+impl From<&ElectLeaders> for pb::ElectLeaders {
+    fn from(elect: &ElectLeaders) -> pb::ElectLeaders {
+        let message = |key: &PartitionKey| pb::TopicPartition {
             topic: key.topic.into(),
             partition: key.index,
         };
-        ElectLeadersMessage {
+        pb::ElectLeaders {
             unclean: elect.kind == ElectionKind::Unclean,
             partitions: elect.partitions.iter().map(message).collect(),
         }
     }
 }
 
-impl ElectLeadersMessage {
+impl pb::ElectLeaders {
     pub(super) fn read(&self) -> Result<ElectLeaders, WireError> {
-        let read = |key: &PartitionKeyMessage| partition(&key.topic, key.partition);
+        let read = |key: &pb::TopicPartition| partition(&key.topic, key.partition);
         Ok(ElectLeaders {
             kind: match self.unclean {
                 true => ElectionKind::Unclean,
@@ -94,22 +47,22 @@ impl ElectLeadersMessage {
     }
 }
 
-impl From<&MoveReplicas> for MoveReplicasMessage {
-    fn from(moves: &MoveReplicas) -> MoveReplicasMessage {
-        let message = |one: &ReplicaMove| ReplicaMoveMessage {
+impl From<&MoveReplicas> for pb::MoveReplicas {
+    fn from(moves: &MoveReplicas) -> pb::MoveReplicas {
+        let message = |one: &ReplicaMove| pb::ReplicaMove {
             topic: one.partition.topic.into(),
             partition: one.partition.index,
             replicas: one.replicas.iter().map(|broker| broker.0).collect(),
         };
-        MoveReplicasMessage {
+        pb::MoveReplicas {
             moves: moves.moves.iter().map(message).collect(),
         }
     }
 }
 
-impl MoveReplicasMessage {
+impl pb::MoveReplicas {
     pub(super) fn read(self) -> Result<MoveReplicas, WireError> {
-        let read = |one: ReplicaMoveMessage| {
+        let read = |one: pb::ReplicaMove| {
             Ok(ReplicaMove {
                 partition: partition(&one.topic, one.partition)?,
                 replicas: one.replicas.into_iter().map(BrokerId).collect(),
@@ -122,9 +75,9 @@ impl MoveReplicasMessage {
     }
 }
 
-impl LeadWithLossMessage {
-    pub(super) fn new(partition: PartitionKey, broker: BrokerId) -> LeadWithLossMessage {
-        LeadWithLossMessage {
+impl pb::ElectLeaderWithLoss {
+    pub(super) fn new(partition: PartitionKey, broker: BrokerId) -> pb::ElectLeaderWithLoss {
+        pb::ElectLeaderWithLoss {
             topic: partition.topic.into(),
             partition: partition.index,
             broker: broker.0,
