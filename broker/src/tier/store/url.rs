@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{anyhow, bail, ensure};
 use headwater_settings::expand_home;
+use url::{Position, Url, form_urlencoded};
 
 const FORMS: &str = "fs: (the folder tier of the data directory), fs:///PATH, memory:, \
      s3://BUCKET/PREFIX?region=R&endpoint=URL, gcs://BUCKET/PREFIX?endpoint=URL, \
@@ -51,6 +52,7 @@ impl StoreUrl {
         match (scheme, rest) {
             ("fs", "") => Ok(StoreUrl::Fs { dir: None }),
             ("memory", "") => Ok(StoreUrl::Memory),
+            // The path is literal. A URL parser would resolve `..` and decode `%20`, and so name another directory.
             ("fs", path) => {
                 let path = match path.strip_prefix("//") {
                     Some(path) => path,
@@ -65,7 +67,7 @@ impl StoreUrl {
                 );
                 Ok(StoreUrl::Fs { dir: Some(dir) })
             }
-            ("s3" | "gcs" | "azblob", rest) => Parts::parse(&given, scheme, rest)?.into_url(scheme),
+            ("s3" | "gcs" | "azblob", _) => Parts::parse(&given, scheme, url)?.into_url(scheme),
             ("memory", _) => bail!("tier.url: {given} has text after memory:; write memory:"),
             _ => bail!("tier.url: {given} has an unknown scheme; write one of {FORMS}"),
         }
@@ -83,44 +85,51 @@ struct Parts {
 }
 
 impl Parts {
-    fn parse(given: &str, scheme: &str, rest: &str) -> anyhow::Result<Parts> {
-        let Some(rest) = rest.strip_prefix("//") else {
-            bail!("tier.url: {given} names no bucket; write one of {FORMS}");
-        };
-        let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
-        let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
+    fn parse(given: &str, scheme: &str, text: &str) -> anyhow::Result<Parts> {
+        // Checked on the text, because a secret key with a slash does not parse as a password.
+        let location = text.split_once('?').map_or(text, |(location, _)| location);
         ensure!(
-            !place.contains(['@', ':']),
+            !location.contains('@') && location.matches(':').count() == 1,
             "tier.url: {given} holds a user, a password or a port; credentials go into files in \
              tier.credentials_dir, a server into ?endpoint="
         );
-        ensure!(
-            !bucket.is_empty() && bucket.bytes().all(is_plain),
-            "tier.url: {given} names no bucket of letters, digits, '-', '_' and '.'; write {scheme}://BUCKET/PREFIX"
-        );
-        let prefix = prefix.trim_matches('/');
-        let is_name = |name: &str| {
-            !name.is_empty() && name != "." && name != ".." && name.bytes().all(is_plain)
+        let url = Url::parse(text).ok();
+        let bucket = url
+            .as_ref()
+            .and_then(Url::host_str)
+            .filter(|bucket| !bucket.is_empty() && bucket.bytes().all(is_plain));
+        let (Some(url), Some(bucket)) = (&url, bucket) else {
+            bail!(
+                "tier.url: {given} names no bucket of letters, digits, '-', '_' and '.'; write {scheme}://BUCKET/PREFIX"
+            );
         };
+        let prefix = url.path().trim_matches('/');
+        // The parser resolves `..` and drops tabs, which would silently select another prefix.
+        let is_verbatim = &url[..Position::AfterPath] == location;
+        let is_name = |name: &str| !name.is_empty() && name.bytes().all(is_plain);
         ensure!(
-            prefix.len() <= PREFIX_BYTES_MAX
+            is_verbatim
+                && prefix.len() <= PREFIX_BYTES_MAX
                 && (prefix.is_empty() || prefix.split('/').all(is_name)),
             "tier.url: the prefix of {given} is not made of at most {PREFIX_BYTES_MAX} letters, digits, '-', '_' and '.', \
              in folders"
+        );
+        ensure!(
+            url.fragment().is_none(),
+            "tier.url: {given} has a fragment; remove '#' and the text after it"
         );
         let mut parts = Parts {
             bucket: bucket.to_owned(),
             prefix: prefix.to_owned(),
             ..Parts::default()
         };
-        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-            parts.take(given, scheme, pair)?;
+        for (name, value) in query_pairs(url.query().unwrap_or_default()) {
+            parts.take(given, scheme, &name, value)?;
         }
         Ok(parts)
     }
 
-    fn take(&mut self, given: &str, scheme: &str, pair: &str) -> anyhow::Result<()> {
-        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+    fn take(&mut self, given: &str, scheme: &str, name: &str, value: String) -> anyhow::Result<()> {
         let allowed = parameters(scheme);
         ensure!(
             allowed.contains(&name),
@@ -128,11 +137,10 @@ impl Parts {
              tier.credentials_dir",
             allowed.join(", ")
         );
-        let value = decoded(value)
-            .filter(|value| !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()));
-        let Some(value) = value else {
-            bail!("tier.url: {name} of {given} has no value that can be read; write {name}=...");
-        };
+        ensure!(
+            !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()),
+            "tier.url: {name} of {given} has no value that can be read; write {name}=..."
+        );
         if name == "endpoint" {
             let place = ["http://", "https://"]
                 .iter()
@@ -203,20 +211,11 @@ fn is_plain(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.')
 }
 
-/// Undoes `%2F` and the like; `None` if it is not well formed.
-fn decoded(value: &str) -> Option<String> {
-    let mut bytes = Vec::with_capacity(value.len());
-    let mut rest = value.bytes();
-    while let Some(byte) = rest.next() {
-        if byte != b'%' {
-            bytes.push(byte);
-            continue;
-        }
-        let digit = |byte: u8| char::from(byte).to_digit(16);
-        let (high, low) = (digit(rest.next()?)?, digit(rest.next()?)?);
-        bytes.push(u8::try_from(high * 16 + low).ok()?);
-    }
-    String::from_utf8(bytes).ok()
+/// Percent-decodes names and values. Unlike in an HTML form, `+` is not a space.
+fn query_pairs(query: &str) -> Vec<(String, String)> {
+    form_urlencoded::parse(query.replace('+', "%2B").as_bytes())
+        .into_owned()
+        .collect()
 }
 
 /// The URL for people: without user and password, and without the values of parameters that are not known, should
@@ -227,6 +226,13 @@ pub fn redacted(url: &str) -> String {
         Some((place, query)) => (place, Some(query)),
         None => (rest, None),
     };
+    // A password may contain `?`.
+    if place.contains(':')
+        && !place.contains('@')
+        && let Some((_, host)) = query.and_then(|query| query.rsplit_once('@'))
+    {
+        return redacted(&format!("{scheme}://***@{host}"));
+    }
     let mut shown = format!("{scheme}:{}", without_user(place));
     if !url.contains(':') {
         shown = scheme.to_owned();
@@ -235,7 +241,7 @@ pub fn redacted(url: &str) -> String {
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
         let value = match name {
             "endpoint" => {
-                let value = decoded(value).unwrap_or_default();
+                let (_, value) = query_pairs(pair).pop().unwrap_or_default();
                 let value = value.split(['?', '#']).next().unwrap_or_default();
                 without_user(value)
             }
@@ -314,6 +320,48 @@ mod tests {
         );
     }
 
+    /// A changed bucket, prefix or directory would orphan an existing tier.
+    #[test]
+    fn released_urls_are_not_normalized() {
+        for (url, bucket, prefix) in [
+            ("s3://My_Bucket/Logs", "My_Bucket", "Logs"),
+            ("s3://0x7f.1/a", "0x7f.1", "a"),
+            ("s3://010", "010", ""),
+            ("s3://xn--a./.../..a/a..", "xn--a.", ".../..a/a.."),
+            ("s3://../a", "..", "a"),
+            ("s3://b///a/b//?", "b", "a/b"),
+            ("s3://b?&&", "b", ""),
+        ] {
+            let expected = StoreUrl::S3 {
+                bucket: bucket.into(),
+                prefix: prefix.into(),
+                region: None,
+                endpoint: None,
+            };
+            assert_eq!(StoreUrl::parse(url).unwrap(), expected);
+        }
+        for (encoded, endpoint) in [
+            ("http://Host:80", "http://Host:80"),
+            ("https://h/a+b/../c=d", "https://h/a+b/../c=d"),
+            ("http://[::1]:9000/", "http://[::1]:9000/"),
+            ("http://h/'a'\"<b>\\", "http://h/'a'\"<b>\\"),
+            ("http://h/a%2520b%26", "http://h/a%20b&"),
+        ] {
+            let expected = StoreUrl::Gcs {
+                bucket: "b".into(),
+                prefix: String::new(),
+                endpoint: Some(endpoint.into()),
+            };
+            let url = format!("gcs://b?endpoint={encoded}");
+            assert_eq!(StoreUrl::parse(&url).unwrap(), expected);
+        }
+        for path in ["/my tier", "/a%20b", "/link/../b", "/C:/a@b", "/größe "] {
+            let dir = Some(PathBuf::from(path));
+            let url = format!("fs://{path}");
+            assert_eq!(StoreUrl::parse(&url).unwrap(), StoreUrl::Fs { dir });
+        }
+    }
+
     #[test]
     fn what_is_no_store_is_refused_with_the_forms_there_are() {
         refused("", "names no kind of store");
@@ -327,11 +375,26 @@ mod tests {
         refused("memory:x", "write memory:");
         refused("s3://b/a//b", "prefix");
         refused("s3://b/../b", "prefix");
+        for prefix in [
+            "a/./b",
+            "a/%2e%2e/b",
+            "a/..",
+            "a\tb",
+            "a b",
+            "a%41",
+            "a#b",
+            "a\n",
+        ] {
+            refused(&format!("s3://b/{prefix}"), "prefix");
+        }
+        refused("S3://b", "unknown scheme");
         let longest = format!("s3://b/{}", "p".repeat(PREFIX_BYTES_MAX));
         StoreUrl::parse(&longest).unwrap();
         refused(&format!("{longest}p"), "at most 256 letters");
         refused("s3://b/?region=", "region=...");
-        refused("s3://b/?region=%zz", "region=...");
+        refused("s3://b/?region=%ff", "region=...");
+        refused("s3://b/?region=%zz", "more than letters");
+        refused("s3://b/?region=a#b", "fragment");
         refused("s3://b/?region=a&region=b", "given twice");
         refused("s3://b/?endpoint=host:9000", "write http://HOST:PORT");
         refused("gcs://b/?region=x", "it takes endpoint");
@@ -341,6 +404,15 @@ mod tests {
     #[test]
     fn credentials_are_refused_and_never_repeated() {
         refused("s3://user:hunter2@bucket/p", "tier.credentials_dir");
+        for password in [
+            "a/hunter2",
+            "hunter2/a",
+            "hunter2#a",
+            "hunter2?a",
+            "a?hunter2",
+        ] {
+            refused(&format!("s3://user:{password}@b"), "tier.credentials_dir");
+        }
         refused("s3://b?access_key_id=hunter2", "tier.credentials_dir");
         refused(
             "s3://b?endpoint=http://user:hunter2@host",
