@@ -12,35 +12,11 @@ use serde::{Deserialize, Deserializer, Serialize};
 #[serde(transparent)]
 pub struct Quantity(pub String);
 
-/// Suffixes of quantities with what they multiply by.
-const SUFFIXES: [(&str, f64); 16] = [
-    ("", 1.0),
-    ("n", 1e-9),
-    ("u", 1e-6),
-    ("m", 1e-3),
-    ("k", 1e3),
-    ("M", 1e6),
-    ("G", 1e9),
-    ("T", 1e12),
-    ("P", 1e15),
-    ("E", 1e18),
-    ("Ki", 1024.0),
-    ("Mi", 1048576.0),
-    ("Gi", 1073741824.0),
-    ("Ti", 1099511627776.0),
-    ("Pi", 1125899906842624.0),
-    ("Ei", 1152921504606846976.0),
-];
-
 impl Quantity {
     /// The amount, in the unit of the resource: bytes, or cores. Nothing if it is no quantity as the
     /// schema allows it. Exact for every size that a disk has.
     pub fn amount(&self) -> Option<f64> {
-        let is_number = |c: char| c.is_ascii_digit() || c == '.';
-        let digits = self.0.find(|c| !is_number(c)).unwrap_or(self.0.len());
-        let (number, suffix) = self.0.split_at(digits);
-        let factor = SUFFIXES.iter().find(|(name, _)| *name == suffix)?.1;
-        Some(number.parse::<f64>().ok()? * factor)
+        headwater_settings::quantity(&self.0)
     }
 }
 

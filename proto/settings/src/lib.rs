@@ -12,4 +12,4 @@ pub use effect::{Effect, KEEPING_PATHS, Keeping, Units, delete_effect, move_effe
 pub use form::Form;
 pub use home::expand_home;
 pub use topic::{BATCH_PREFIX_BYTES, MESSAGE_BYTES_MAX, Setting, TIME_MS_MAX, TOPIC_SETTINGS};
-pub use units::{show_size, show_time, size, time_ms};
+pub use units::{quantity, show_size, show_time, size, time_ms};

@@ -11,18 +11,28 @@ const TIME_UNITS: [(&str, u64); 7] = [
     ("w", 604_800_000),
 ];
 
-/// Units of size with their bytes, without the `B` that may follow, in lower case: with an `i` powers of 1,024, else of
-/// 1,000, as Kubernetes has it.
+/// Multipliers in Kubernetes' spelling. A size may use any case, and append `B`.
 const SIZE_UNITS: [(&str, u64); 9] = [
     ("", 1),
     ("k", 1_000),
-    ("m", 1_000_000),
-    ("g", 1_000_000_000),
-    ("t", 1_000_000_000_000),
-    ("ki", 1 << 10),
-    ("mi", 1 << 20),
-    ("gi", 1 << 30),
-    ("ti", 1 << 40),
+    ("M", 1_000_000),
+    ("G", 1_000_000_000),
+    ("T", 1_000_000_000_000),
+    ("Ki", 1 << 10),
+    ("Mi", 1 << 20),
+    ("Gi", 1 << 30),
+    ("Ti", 1 << 40),
+];
+
+/// Suffixes that only Kubernetes quantities have. `m` is milli here, but mega in a size.
+const QUANTITY_UNITS: [(&str, f64); 7] = [
+    ("n", 1e-9),
+    ("u", 1e-6),
+    ("m", 1e-3),
+    ("P", 1e15),
+    ("E", 1e18),
+    ("Pi", (1_u64 << 50) as f64),
+    ("Ei", (1_u64 << 60) as f64),
 ];
 
 /// Bytes from `512`, `64KiB`, `64Ki`, `10MB`, `10M` or `1.5 GiB`; at most what 63 bits hold.
@@ -31,11 +41,25 @@ const SIZE_UNITS: [(&str, u64); 9] = [
 /// What is wrong and what to write, to be read after the text.
 pub fn size(text: &str) -> Result<u64, String> {
     let (number, unit) = split_number(text.trim());
-    let unit = unit.to_ascii_lowercase();
-    let factor = factor(&SIZE_UNITS, unit.strip_suffix('b').unwrap_or(&unit));
-    let bytes = factor.and_then(|factor| multiply(number, factor));
+    let unit = unit.strip_suffix(['b', 'B']).unwrap_or(unit);
+    let bytes = SIZE_UNITS
+        .iter()
+        .find(|(name, _)| name.eq_ignore_ascii_case(unit))
+        .and_then(|(_, factor)| multiply(number, *factor));
     fit(bytes
         .ok_or("is not a size: write bytes, or a number with a unit, such as 64MiB or 10GB")?)
+}
+
+/// The bytes or cores in a Kubernetes quantity such as `500m` or `10Gi`. Case matters, and whitespace is invalid.
+pub fn quantity(text: &str) -> Option<f64> {
+    if text.contains(char::is_whitespace) {
+        return None;
+    }
+    let (number, unit) = split_number(text);
+    let factor = factor(&SIZE_UNITS, unit)
+        .map(|factor| factor as f64)
+        .or_else(|| factor(&QUANTITY_UNITS, unit))?;
+    Some(number.parse::<f64>().ok()? * factor)
 }
 
 /// Milliseconds from `250ms`, `1.5s`, `1h30m`, `7d`, `2w` or `0`; at most what 63 bits hold.
@@ -107,7 +131,7 @@ fn split_number(text: &str) -> (&str, &str) {
     (number, unit.trim_start())
 }
 
-fn factor(units: &[(&str, u64)], unit: &str) -> Option<u64> {
+fn factor<T: Copy>(units: &[(&str, T)], unit: &str) -> Option<T> {
     let found = units.iter().find(|(name, _)| *name == unit);
     found.map(|(_, factor)| *factor)
 }
@@ -152,6 +176,23 @@ mod tests {
             ("9223372036854775807", i64::MAX as u64),
         ] {
             assert_eq!(size(text), Ok(bytes), "{text}");
+        }
+    }
+
+    #[test]
+    fn quantities_have_every_suffix_of_kubernetes() {
+        let decimal = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
+        for (suffix, exponent) in decimal.into_iter().zip((-9..).step_by(3)) {
+            let expected = format!("1e{exponent}").parse().ok();
+            assert_eq!(quantity(&format!("1{suffix}")), expected, "{suffix}");
+        }
+        for (suffix, power) in ["Ki", "Mi", "Gi", "Ti", "Pi", "Ei"].into_iter().zip(1..) {
+            let expected = (3_u64 << (10 * power - 1)) as f64;
+            assert_eq!(quantity(&format!("1.5{suffix}")), Some(expected));
+        }
+        assert_eq!(size("500m"), Ok(500_000_000));
+        for text in ["1K", "1gi", "1GiB", "1 Gi", " 1"] {
+            assert!(size(text).is_ok() && quantity(text).is_none(), "{text}");
         }
     }
 
