@@ -513,6 +513,7 @@ pub struct Finding {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetQuorumRequest {}
 /// Who decides on the metadata.
+#[derive(Eq, Hash)]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetQuorumResponse {
     /// Id of the broker that leads; -1 if none is known.

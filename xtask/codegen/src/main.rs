@@ -84,6 +84,8 @@ fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let scratch = tempfile::tempdir()?;
     tonic_prost_build::configure()
         .bytes(".")
+        // The released SDK has these traits. prost omits them from a message that has a list of messages.
+        .message_attribute(".headwater.v1.GetQuorumResponse", "#[derive(Eq, Hash)]")
         .emit_rerun_if_changed(false)
         .out_dir(scratch.path())
         .compile_fds(descriptors.clone())
