@@ -1,5 +1,6 @@
 //! The table of a topic's settings. A row here, a field in `TopicConfig` of the API and one in the resource `Topic` are a
-//! new setting; what was forgotten does not compile or fails a test.
+//! new setting; what was forgotten does not compile or fails a test. The persisted `TopicConfig` in
+//! `proto/headwater/storage/metadata/v1/types.proto` needs the field too.
 
 use crate::form::Form;
 
