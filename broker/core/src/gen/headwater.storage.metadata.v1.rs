@@ -370,7 +370,7 @@ pub struct UpdateTopic {
     #[prost(message, repeated, tag = "6")]
     pub assignments: ::prost::alloc::vec::Vec<Assignment>,
 }
-/// Replaces a topic with a tombstone.
+/// Replaces a topic with a deletion marker.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DeleteTopic {
     #[prost(bytes = "vec", tag = "1")]
@@ -682,7 +682,7 @@ pub struct Image {
     #[prost(message, repeated, tag = "5")]
     pub topics: ::prost::alloc::vec::Vec<Topic>,
     #[prost(message, repeated, tag = "6")]
-    pub tombstones: ::prost::alloc::vec::Vec<Tombstone>,
+    pub deletion_markers: ::prost::alloc::vec::Vec<DeletionMarker>,
     #[prost(message, repeated, tag = "7")]
     pub named_producers: ::prost::alloc::vec::Vec<NamedProducer>,
     /// The next unused broker id.
@@ -837,7 +837,7 @@ pub struct LastKnownReplica {
 }
 /// A deleted topic whose replicas or tier objects may still exist.
 #[derive(Clone, PartialEq, ::prost::Message)]
-pub struct Tombstone {
+pub struct DeletionMarker {
     #[prost(bytes = "vec", tag = "1")]
     pub id: ::prost::alloc::vec::Vec<u8>,
     #[prost(string, tag = "2")]

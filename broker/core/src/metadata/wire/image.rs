@@ -67,7 +67,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
             })
             .collect(),
         topics: image.topics().map(Into::into).collect(),
-        tombstones: image.tombstones().map(Into::into).collect(),
+        deletion_markers: image.tombstones().map(Into::into).collect(),
         named_producers: image
             .named_producers
             .iter()
@@ -173,7 +173,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
         }
         image.groups_topic = Some(Arc::new(topic));
     }
-    for tombstone in message.tombstones {
+    for tombstone in message.deletion_markers {
         let (id, tombstone) = tombstone.read()?;
         image.tombstones.insert(id, tombstone);
     }

@@ -72,13 +72,13 @@ impl From<&Partition> for pb::Partition {
     }
 }
 
-impl From<(TopicId, &Tombstone)> for pb::Tombstone {
-    fn from((id, tombstone): (TopicId, &Tombstone)) -> pb::Tombstone {
+impl From<(TopicId, &Tombstone)> for pb::DeletionMarker {
+    fn from((id, tombstone): (TopicId, &Tombstone)) -> pb::DeletionMarker {
         let numbered = |(partition, head): (&u32, &TierHead)| pb::PartitionTierHead {
             partition: *partition,
             head: Some(head.into()),
         };
-        pb::Tombstone {
+        pb::DeletionMarker {
             id: id.0.into(),
             name: tombstone.name.to_string(),
             partitions: tombstone.partitions,
@@ -161,7 +161,7 @@ impl pb::Partition {
     }
 }
 
-impl pb::Tombstone {
+impl pb::DeletionMarker {
     pub(super) fn read(self) -> Result<(TopicId, Tombstone), WireError> {
         let brokers: BTreeSet<BrokerId> = self.brokers.into_iter().map(BrokerId).collect();
         let mut heads = BTreeMap::new();
