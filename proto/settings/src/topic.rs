@@ -77,7 +77,7 @@ macro_rules! topic_settings {
                 form: Form::Time(60_000, TIME_MS_MAX),
                 key: Some("topics.segment_time"),
                 default: "1d",
-                flags: &["segment-age"],
+                flags: &["segment-age", "segment-time"],
                 field: "config.segment_time",
                 kafka: Some("segment.ms"),
                 level: 1,

@@ -121,6 +121,12 @@ mod tests {
     }
 
     #[test]
+    fn segment_time_is_an_alias_of_segment_age() {
+        let config = parse(&["--segment-time", "1h"]).unwrap().config;
+        assert_eq!(config.segment_ms, Some(3_600_000));
+    }
+
+    #[test]
     fn minus_one_is_no_bound_and_no_flag() {
         let config = parse(&["--retention", "-1", "--retention-bytes", "-1"])
             .unwrap()
