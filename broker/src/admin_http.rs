@@ -3,8 +3,6 @@
 #[cfg(test)]
 mod tests;
 
-use std::future::{Future, IntoFuture as _};
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,10 +11,19 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
+use futures::StreamExt as _;
+use hyper::server::conn::http1;
+use hyper_util::rt::TokioIo;
+use hyper_util::service::TowerToHyperService;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use crate::limits::HTTP_CONNECTIONS_MAX;
+use crate::net::{Connection, Incoming, Places};
 
 /// How long a scrape that has begun may go on after the stop.
 const STOP_GRACE: Duration = Duration::from_secs(1);
@@ -40,35 +47,43 @@ pub struct AdminState {
 }
 
 /// Serves until `stop` is done, and then what has begun for a second more.
-///
-/// # Errors
-/// When the listener fails for good.
-pub async fn serve(
+pub(crate) async fn serve(
     listener: TcpListener,
     state: AdminState,
-    stop: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
+    connection_timeout: Duration,
+    stop: impl Future<Output = ()>,
+) {
     let app = Router::new()
         .route("/metrics", get(metrics))
         .route("/livez", get(|| async { "ok\n" }))
         .route("/readyz", get(readyz))
         .route("/version", get(version))
         .with_state(state);
-    let (stopping, mut stopped) = watch::channel(false);
-    let stop = async move {
-        stop.await;
-        stopping.send_replace(true);
-    };
-    let server = axum::serve(listener, app)
-        .with_graceful_shutdown(stop)
-        .into_future();
-    let cut_off = async move {
-        let _ = stopped.wait_for(|stopped| *stopped).await;
-        tokio::time::sleep(STOP_GRACE).await;
-    };
-    tokio::select! {
-        result = server => result,
-        () = cut_off => Ok(()),
+    let places = Places::new(HTTP_CONNECTIONS_MAX, Default::default(), Default::default());
+    let mut incoming = Incoming::new(listener, places);
+    let mut connections = JoinSet::new();
+    tokio::pin!(stop);
+    loop {
+        tokio::select! {
+            Some(Ok(connection)) = incoming.next() => {
+                connections.spawn(serve_connection(connection, app.clone(), connection_timeout));
+            }
+            Some(_) = connections.join_next() => {}
+            () = &mut stop => break,
+        }
+    }
+    drop(incoming);
+    let finished = async { while connections.join_next().await.is_some() {} };
+    drop(timeout(STOP_GRACE, finished).await);
+}
+
+/// Serves one request within a deadline, so that idle connections cannot use up the limit.
+async fn serve_connection(connection: Connection, app: Router, lifetime: Duration) {
+    let served = http1::Builder::new()
+        .keep_alive(false)
+        .serve_connection(TokioIo::new(connection), TowerToHyperService::new(app));
+    if let Ok(Err(error)) = timeout(lifetime, served).await {
+        tracing::debug!(%error, "an HTTP connection failed");
     }
 }
 

@@ -57,6 +57,9 @@ pub const GROUP_BACKUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// are worth the room, and the rest stays for what makes room.
 pub const GROUPS_RESERVE_SHARE: u64 = 4;
 
+/// Minimum time between a coordinator's warnings about the groups' memory limit.
+pub const GROUP_MEMORY_WARNING_INTERVAL: Duration = Duration::from_secs(60);
+
 /// Groups that a coordinator shows in one turn.
 pub const GROUPS_PER_LOOK: usize = 500;
 /// What a topic of `cleanup_policy: compact` may take of this disk before that is a finding.
@@ -75,6 +78,10 @@ pub const GROUP_FINDINGS_MAX: usize = 100;
 pub const INTERNAL_STREAM_WINDOW_BYTES: u32 = 1 << 20;
 /// Connections to the internal listener for the operator and joining brokers. Each registered broker adds its own.
 pub const INTERNAL_CONNECTIONS_MAX: usize = 256;
+/// Connections to the HTTP port. Separate from `limits.connections_max`, so that clients cannot crowd out probes.
+pub const HTTP_CONNECTIONS_MAX: usize = 128;
+/// Lifetime of a connection to the HTTP port: three times the default scrape timeout of Prometheus.
+pub const HTTP_CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Bytes of one request to the broker's own service on the internal listener; a configuration file
 /// is a few thousand.
 pub const INTERNAL_REQUEST_BYTES_MAX: usize = 1 << 20;
@@ -165,6 +172,10 @@ pub const REPLICATION_PARTITIONS_PER_ANSWER: usize = 1_024;
 pub const REPLICATION_ANSWER_BYTES_MAX: usize = REQUEST_BYTES_MAX + 2 * REPLICATION_BYTES;
 /// Answers of one leader's broker that replicas have not taken. One is read while the other is written.
 pub const REPLICATION_ANSWERS_AT_ONCE: usize = 2;
+/// A fetch response that takes longer to arrive releases its memory to other leaders' responses.
+pub const REPLICATION_RECEIVE_STALL: Duration = Duration::from_millis(250);
+/// The smallest HTTP/2 window for fetch responses, which allows 128 MiB/s at a round trip of 1 ms.
+pub const REPLICATION_WINDOW_BYTES_MIN: u32 = 128 << 10;
 /// Partitions of which a follower's broker says in one message what they need, about 50 bytes each.
 pub const REPLICATION_FETCHES_PER_MESSAGE: usize = 4_096;
 /// The most bytes of one such message.

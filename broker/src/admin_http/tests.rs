@@ -9,16 +9,21 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
 use super::{AdminState, Readiness, serve};
+use crate::limits::{HTTP_CONNECTION_TIMEOUT, HTTP_CONNECTIONS_MAX};
 use crate::metrics::Metrics;
 
 struct Server {
     address: SocketAddr,
     readiness: watch::Sender<Readiness>,
     stop: oneshot::Sender<()>,
-    task: JoinHandle<std::io::Result<()>>,
+    task: JoinHandle<()>,
 }
 
 async fn start() -> Server {
+    start_with_timeout(HTTP_CONNECTION_TIMEOUT).await
+}
+
+async fn start_with_timeout(connection_timeout: Duration) -> Server {
     let mut registry = Registry::default();
     Metrics::register(&mut registry);
     let (readiness, watched) = watch::channel(Readiness::NotReady("opening logs".to_owned()));
@@ -30,7 +35,7 @@ async fn start() -> Server {
     };
     let (stop, stopped) = oneshot::channel();
     let stopped = async { stopped.await.unwrap() };
-    let task = tokio::spawn(serve(listener, state, stopped));
+    let task = tokio::spawn(serve(listener, state, connection_timeout, stopped));
     Server {
         address,
         readiness,
@@ -97,10 +102,30 @@ async fn a_client_that_says_nothing_does_not_hold_up_the_stop() {
     get(&server, "/livez").await;
     let begun = Instant::now();
     server.stop.send(()).unwrap();
-    server.task.await.unwrap().unwrap();
+    server.task.await.unwrap();
     assert!(
         begun.elapsed() < Duration::from_secs(5),
         "{:?}",
         begun.elapsed()
     );
+}
+
+#[tokio::test]
+async fn a_connection_beyond_the_limit_is_closed() {
+    let server = start().await;
+    let mut idle = Vec::new();
+    for _ in 0..HTTP_CONNECTIONS_MAX {
+        idle.push(TcpStream::connect(server.address).await.unwrap());
+    }
+    let mut excess = TcpStream::connect(server.address).await.unwrap();
+    assert_eq!(excess.read(&mut [0]).await.unwrap(), 0);
+    let still_open = idle[0].try_read(&mut [0]).unwrap_err();
+    assert_eq!(still_open.kind(), std::io::ErrorKind::WouldBlock);
+}
+
+#[tokio::test]
+async fn an_idle_connection_is_closed() {
+    let server = start_with_timeout(Duration::from_millis(10)).await;
+    let mut idle = TcpStream::connect(server.address).await.unwrap();
+    assert_eq!(idle.read(&mut [0]).await.unwrap(), 0);
 }

@@ -27,7 +27,7 @@ use crate::facade::{Broker, CLIENT_LISTENER};
 use crate::group::{self, Groups};
 use crate::grpc;
 use crate::kafka;
-use crate::limits::{DIRECTORY_LOOK_INTERVAL, DIRECTORY_WAIT};
+use crate::limits::{DIRECTORY_LOOK_INTERVAL, DIRECTORY_WAIT, HTTP_CONNECTION_TIMEOUT};
 use crate::memory::Memory;
 use crate::metadata::MetadataHandle;
 use crate::metrics::Metrics;
@@ -97,12 +97,13 @@ impl Listening {
             registry: Arc::new(registry),
             readiness: process.readiness.subscribe(),
         };
-        let stop = process.stopping();
-        process.tasks.push(tokio::spawn(async move {
-            if let Err(error) = admin_http::serve(http_listener, state, stop).await {
-                tracing::error!(%error, "the HTTP listener has failed");
-            }
-        }));
+        let http_server = admin_http::serve(
+            http_listener,
+            state,
+            HTTP_CONNECTION_TIMEOUT,
+            process.stopping(),
+        );
+        process.tasks.push(tokio::spawn(http_server));
         let base = Base {
             listeners: listeners(&settings, &process.addresses),
             peers: internal

@@ -198,3 +198,16 @@ async fn lag_counts_partitions_that_the_coordinator_does_not_hold() {
         () = brokers[1].reports(&lag) => {}
     }
 }
+
+#[tokio::test]
+async fn the_http_port_responds_while_the_client_ports_are_at_their_limit() {
+    let harness = Harness::start_with(&[("limits.connections_max", "20")]).await;
+    let mut clients = Vec::new();
+    for _ in 0..30 {
+        let client = tokio::net::TcpStream::connect(harness.broker.client_address());
+        clients.push(client.await.unwrap());
+    }
+    // The harness holds one connection.
+    let samples = ["connections 20", "connections_refused_total 11"];
+    harness.reports(&samples).await;
+}
