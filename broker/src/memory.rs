@@ -6,6 +6,8 @@
 mod answers;
 mod beyond;
 mod detect;
+mod followers;
+mod groups;
 mod held;
 mod requests;
 mod share;
@@ -14,6 +16,8 @@ mod split;
 mod tests;
 
 pub use answers::{AnswerMemory, Answers};
+pub use followers::FollowerMemory;
+pub use groups::{GroupAccount, GroupMemory};
 pub use held::Held;
 pub use requests::{Ingest, Peers};
 pub use split::{
@@ -31,6 +35,10 @@ pub struct Memory {
     pub peers: Peers,
     /// Requests that other brokers have handed on, until they are answered.
     pub handed_on: Ingest,
+    /// Fetch responses from leaders, until their batches are appended.
+    pub followers: FollowerMemory,
+    /// State of the consumer groups coordinated here.
+    pub groups: GroupMemory,
 }
 
 impl Memory {
@@ -41,6 +49,8 @@ impl Memory {
             answers: Answers::new(split.fetch_bytes, has_tier),
             peers: Peers::new(split.peers_bytes / 2),
             handed_on: Ingest::new(split.peers_bytes / 2),
+            followers: FollowerMemory::new(split.followers_bytes - split.follower_windows_bytes()),
+            groups: GroupMemory::new(split.groups_bytes),
         }
     }
 }

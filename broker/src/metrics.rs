@@ -89,6 +89,8 @@ pub struct Metrics {
     pub produce_in_flight_bytes: Gauge,
     /// Bytes of batches read and not yet taken.
     pub fetch_in_flight_bytes: Gauge,
+    /// An estimate, which the groups' share of the memory limits.
+    pub groups_memory_bytes: Gauge,
     /// Findings that GetHealth would tell now.
     pub findings: FindingMetrics,
     /// Brokers, partitions and quorum of the whole cluster.
@@ -203,6 +205,10 @@ impl Metrics {
             fetch_in_flight_bytes: ours.add_bytes(
                 "fetch_in_flight",
                 "Batches read and not yet taken by the client",
+            ),
+            groups_memory_bytes: ours.add_bytes(
+                "groups_memory",
+                "Estimated memory of the consumer groups that this broker coordinates",
             ),
             findings: FindingMetrics::register(ours),
             cluster: ClusterMetrics::register(ours),

@@ -96,7 +96,7 @@ fn add_group(coordinator: &mut Coordinator, number: u32, topic: &TopicName) -> R
 
 #[test]
 fn groups_take_the_memory_that_they_may_and_no_more() {
-    for (partitions, groups_min) in [(3, 3_000), (300, 150)] {
+    for (partitions, groups_min) in [(3, 2_250), (300, 110)] {
         let topic = TopicName::parse("orders", "default").unwrap();
         let id = TopicId(Uuid::from_u128(1));
         let shape = TopicShape { id, partitions };

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -94,6 +95,7 @@ pub(crate) async fn take_restored(broker: &Broker) -> anyhow::Result<()> {
     let shown = path.display();
     let groups = GroupOffsets::decode(&bytes).with_context(|| format!("reading {shown}"))?;
     let count = groups.len();
+    broker.groups.is_restoring.store(true, Ordering::Release);
     for GroupOffsets { key, offsets } in groups {
         let commit = Request::Commit { by: None, offsets };
         loop {
@@ -112,6 +114,7 @@ pub(crate) async fn take_restored(broker: &Broker) -> anyhow::Result<()> {
             }
         }
     }
+    broker.groups.is_restoring.store(false, Ordering::Release);
     tracing::info!(groups = count, "the offsets of groups are restored");
     std::fs::remove_file(&path).with_context(|| format!("removing {shown}"))
 }

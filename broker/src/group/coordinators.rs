@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use headwater_core::group::{Answer, GroupKey, Input, MemberId, Refusal};
 use headwater_core::ids::PartitionIdx;
@@ -26,6 +27,8 @@ pub struct Groups {
     running: watch::Sender<BTreeMap<u32, Coordinator>>,
     pub(super) attended: Attended,
     pub(super) topics: Topics,
+    /// Set while offsets from a backup are committed.
+    pub(super) is_restoring: AtomicBool,
     findings: Mutex<Vec<Finding>>,
 }
 

@@ -3,9 +3,11 @@
 use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use headwater_core::group::{
-    Answer, Coordinator, GroupConfig, Input, Output, Refusal, Replay, ReplayError,
+    Answer, Coordinator, GroupConfig, Input, MemoryContext, Output, Refusal, Replay, ReplayError,
+    classic,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::{self, Acks, DuplicateIf, PipelinePosition, Ticket, TurnContext};
@@ -13,13 +15,15 @@ use headwater_log::LogError;
 use headwater_record::{Batch, Offset, batches};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_blocking;
-use tokio::time::{interval, sleep};
+use tokio::time::{Instant, interval, sleep};
 
 use super::question::Question;
 use crate::facade::{Broker, ProduceRequest, Route};
 use crate::limits::{
     COORDINATOR_PAUSE, COORDINATOR_QUESTIONS_MAX, COORDINATOR_READ_BYTES, COORDINATOR_TICK,
+    GROUP_MEMORY_WARNING_INTERVAL,
 };
+use crate::memory::GroupAccount;
 use crate::partition::read::PartitionRef;
 use crate::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 
@@ -110,6 +114,7 @@ impl Driver {
         let config = GroupConfig {
             offsets_retention_ms: broker.settings.offsets_retention.as_millis() as u64,
             first_rebalance_delay_ms: broker.settings.first_rebalance_delay.as_millis() as u64,
+            state_bytes_max: broker.memory.groups.limit_bytes(),
             ..GroupConfig::default()
         };
         let coordinator = Coordinator::new(config, replay, topics(), &context(&broker));
@@ -122,6 +127,8 @@ impl Driver {
             next_ticket: 0,
             appended,
             appends: 0,
+            memory: broker.memory.groups.account(),
+            last_memory_warning: None,
         };
         let mut tick = interval(COORDINATOR_TICK);
         let mut inputs = Vec::new();
@@ -185,6 +192,8 @@ struct Turns {
     appended: mpsc::UnboundedSender<StreamReply>,
     /// How many appends have no outcome yet.
     appends: usize,
+    memory: GroupAccount,
+    last_memory_warning: Option<Instant>,
 }
 
 impl Turns {
@@ -208,7 +217,12 @@ impl Turns {
             .published()
             .map(|shown| shown.high_watermark);
         let inputs = committed.map(Input::Committed).into_iter().chain(inputs);
+        self.coordinator.set_memory_context(MemoryContext {
+            other_bytes: self.memory.other_bytes(),
+            is_restoring: self.broker.groups.is_restoring.load(Ordering::Acquire),
+        });
         let outputs = self.coordinator.turn(&context(&self.broker), inputs);
+        self.memory.set(self.coordinator.memory_bytes());
         for output in outputs {
             match output {
                 Output::Append { at, batch } => self.append(at, batch).await,
@@ -240,6 +254,7 @@ impl Turns {
     }
 
     fn answer(&mut self, ticket: Ticket, answer: Result<Answer, Refusal>) {
+        self.warn_if_out_of_memory(&answer);
         // Another broker may coordinate the groups by now.
         let is_cut_off = context(&self.broker).cut_off;
         let answer = answer.and_then(|answer| match is_cut_off {
@@ -248,6 +263,27 @@ impl Turns {
         });
         if let Some(reply) = self.waiting.remove(&ticket) {
             drop(reply.send(answer));
+        }
+    }
+
+    /// Kafka clients receive only an error code, so the remedy has to be in the log.
+    fn warn_if_out_of_memory(&mut self, response: &Result<Answer, Refusal>) {
+        let is_limit = |error: &&Refusal| matches!(error, Refusal::TooManyGroups { .. });
+        let error = match response {
+            Ok(
+                Answer::Partitions(results) | Answer::Classic(classic::Answer::Committed(results)),
+            ) => results
+                .iter()
+                .filter_map(|result| result.as_ref().err())
+                .find(is_limit),
+            other => other.as_ref().err().filter(is_limit),
+        };
+        let is_due = |last: Instant| last.elapsed() >= GROUP_MEMORY_WARNING_INTERVAL;
+        if let Some(error) = error
+            && self.last_memory_warning.is_none_or(is_due)
+        {
+            self.last_memory_warning = Some(Instant::now());
+            tracing::warn!(%error, "rejected a consumer group request");
         }
     }
 

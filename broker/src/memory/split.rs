@@ -32,6 +32,18 @@ const PEERS_PART: u64 = 4;
 /// Of what is left after all minima, the hundredth parts that produce and fetch get each.
 const SHARE_PERCENT: u64 = 30;
 
+/// The minimum for consumer groups, about 1,000 small ones. Part of [`BASELINE_BYTES`].
+const GROUPS_BYTES_MIN: u64 = 4 * MIB;
+
+/// The groups' percentage of the memory above the minima.
+const GROUPS_PERCENT: u64 = 15;
+
+/// The minimum for followers: a window and an ordinary response for each of two leaders. Part of [`BASELINE_BYTES`].
+const FOLLOWERS_BYTES_MIN: u64 = 4 * MIB;
+
+/// The followers' percentage of the memory above the minima.
+const FOLLOWERS_PERCENT: u64 = 5;
+
 /// A memory limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemoryLimit {
@@ -99,6 +111,10 @@ pub struct MemorySplit {
     pub peers_bytes: u64,
     /// Batches read and not yet taken by the client, over all connections.
     pub fetch_bytes: u64,
+    /// Fetch responses from leaders, until their batches are appended.
+    pub followers_bytes: u64,
+    /// Members and offsets of the consumer groups that this broker coordinates.
+    pub groups_bytes: u64,
     /// Not given out: room for the page cache.
     pub unassigned_bytes: u64,
 }
@@ -140,7 +156,7 @@ impl MemorySplit {
     ///
     /// Produce must hold four of the largest batches and fetch two of the largest answers, each at
     /// least [`IN_FLIGHT_BYTES_MIN`], so that one client cannot take all of it. What is left after
-    /// these minima goes to produce, fetch and the page cache.
+    /// these minima goes to produce, fetch, followers, groups and the page cache.
     ///
     /// # Errors
     /// When the parts do not fit.
@@ -166,28 +182,40 @@ impl MemorySplit {
         let share = left / 100 * SHARE_PERCENT;
         let requests_bytes = produce_bytes_min + share;
         let peers_bytes = requests_bytes / PEERS_PART;
+        let followers_extra = left / 100 * FOLLOWERS_PERCENT;
+        let groups_extra = left / 100 * GROUPS_PERCENT;
         Ok(MemorySplit {
             limit: limit.clone(),
-            baseline_bytes: BASELINE_BYTES,
+            baseline_bytes: BASELINE_BYTES - FOLLOWERS_BYTES_MIN - GROUPS_BYTES_MIN,
             partitions_bytes,
             connections_bytes,
             tier_bytes,
             produce_bytes: requests_bytes - peers_bytes,
             peers_bytes,
             fetch_bytes: fetch_bytes_min + share,
-            unassigned_bytes: left - 2 * share,
+            followers_bytes: FOLLOWERS_BYTES_MIN + followers_extra,
+            groups_bytes: GROUPS_BYTES_MIN + groups_extra,
+            unassigned_bytes: left - 2 * share - followers_extra - groups_extra,
         })
     }
 
     /// The largest produce request of a Kafka client. One that exceeds the share for produce takes all of it, and displaces
     /// page cache for the rest.
     pub fn kafka_produce_bytes_max(&self) -> usize {
-        let available = self.produce_bytes + self.unassigned_bytes;
+        // Followers and groups rarely fill their shares, and the page cache uses the rest.
+        let spare =
+            self.followers_bytes - FOLLOWERS_BYTES_MIN + self.groups_bytes - GROUPS_BYTES_MIN;
+        let available = self.produce_bytes + self.unassigned_bytes + spare;
         available.clamp(KAFKA_PRODUCE_BYTES_MIN, KAFKA_PRODUCE_BYTES_MAX) as usize
     }
 
+    /// Half of the followers' share. Their connections divide it into HTTP/2 receive windows.
+    pub fn follower_windows_bytes(&self) -> u64 {
+        self.followers_bytes / 2
+    }
+
     /// The parts with what each is for, in the order of the fields.
-    pub fn parts(&self) -> [(&'static str, u64); 8] {
+    pub fn parts(&self) -> [(&'static str, u64); 10] {
         [
             ("the process itself", self.baseline_bytes),
             ("partitions", self.partitions_bytes),
@@ -196,6 +224,8 @@ impl MemorySplit {
             ("produce in flight", self.produce_bytes),
             ("the cluster's own requests", self.peers_bytes),
             ("fetch in flight", self.fetch_bytes),
+            ("followers' fetch buffers", self.followers_bytes),
+            ("consumer groups", self.groups_bytes),
             ("page cache", self.unassigned_bytes),
         ]
     }

@@ -185,10 +185,29 @@ fn check_split(limit_mib: u64, expected: (u64, u64, u64)) {
 #[test]
 fn what_the_minima_leave_is_shared() {
     check_split(221, (16, 32, 0));
-    check_split(256, (26, 42, 14));
-    check_split(512, (103, 119, 116));
-    check_split(1024, (257, 273, 321));
-    check_split(16 * 1024, (4865, 4881, 6465));
+    check_split(256, (26, 42, 7));
+    check_split(512, (103, 119, 58));
+    check_split(1024, (257, 273, 160));
+    check_split(16 * 1024, (4865, 4881, 3232));
+}
+
+#[test]
+fn followers_and_groups_have_a_share_at_every_limit() {
+    // The limit, then followers, groups and the largest Kafka produce request, in MiB.
+    for (limit_mib, expected) in [
+        (221, (4, 4, 32)),
+        (320, (8, 18, 74)),
+        (512, (18, 47, 100)),
+        (4096, (197, 585, 100)),
+    ] {
+        let split = MemorySplit::divide(&limit(limit_mib * MIB), &DEFAULTS).unwrap();
+        let found = (
+            split.followers_bytes / MIB,
+            split.groups_bytes / MIB,
+            split.kafka_produce_bytes_max() as u64 / MIB,
+        );
+        assert_eq!(found, expected, "of {limit_mib} MiB");
+    }
 }
 
 #[test]

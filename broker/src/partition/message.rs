@@ -90,7 +90,8 @@ pub struct Survey {
 }
 
 /// Room for one message of a leader, shared by the partitions that it is about.
-pub type ReplicationMemory = Arc<OwnedSemaphorePermit>;
+/// Holds a slot of that leader's stream and bytes of the followers' share.
+pub type ReplicationMemory = Arc<[OwnedSemaphorePermit; 2]>;
 
 /// How much of a partition is in the tier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -28,6 +28,7 @@ pub(super) async fn run(
         image: Arc::new(move || metadata.image()),
         fetches: replication.fetches,
         registry: broker.registry.clone(),
+        memory: broker.memory.followers.clone(),
         connect: Arc::new(move |image, broker| {
             peers.for_traffic(image, broker, Traffic::Replication)
         }),

@@ -64,6 +64,8 @@ impl Upkeep {
             metrics.produce_in_flight_bytes.set(ingest as i64);
             let answers = memory.answers.used_bytes();
             metrics.fetch_in_flight_bytes.set(answers as i64);
+            let groups = memory.groups.used_bytes();
+            metrics.groups_memory_bytes.set(groups as i64);
             metrics.findings.show(&broker.all_findings());
             let quorum = broker.metadata.quorum();
             metrics.cluster.show(&broker.image(), &quorum);

@@ -17,6 +17,7 @@ mod cluster;
 mod consume;
 mod door;
 mod foreign;
+mod group_memory;
 mod groups;
 mod internal;
 mod kafka;

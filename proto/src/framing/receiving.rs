@@ -68,6 +68,31 @@ impl<M: Message + Default> Receiving<M> {
         self.next().await.transpose()
     }
 
+    /// The encoded length of the next message, without reading the rest of it; `None` at the end. Cancel safe.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`Receiving::message`].
+    pub async fn peek_length(&mut self) -> Result<Option<usize>, Status> {
+        if self.has_ended {
+            return Ok(None);
+        }
+        let length = std::future::poll_fn(|context| self.poll_length(context)).await;
+        self.has_ended = !matches!(length, Ok(Some(_)));
+        length
+    }
+
+    fn poll_length(&mut self, context: &mut Context<'_>) -> Poll<Result<Option<usize>, Status>> {
+        loop {
+            if self.length.is_none() {
+                self.length = self.next_length()?;
+            }
+            if self.length.is_some() || !ready!(self.poll_frame(context))? {
+                return Poll::Ready(Ok(self.length));
+            }
+        }
+    }
+
     fn push(&mut self, frame: Bytes) {
         if frame.len() < LARGE_BYTES {
             // All that is missing at once: growing would copy what is there again and again.
@@ -139,13 +164,24 @@ impl<M: Message + Default> Receiving<M> {
             if let Some(message) = self.decode()? {
                 return Poll::Ready(Ok(Some(message)));
             }
-            let frame = ready!(Pin::new(self.body.get_mut()).poll_frame(context)?);
-            match frame.map(Frame::into_data) {
-                Some(Ok(data)) => self.push(data),
-                Some(Err(trailers)) => return Poll::Ready(self.end(trailers.trailers_ref())),
-                None => return Poll::Ready(self.end(None)),
+            if !ready!(self.poll_frame(context))? {
+                return Poll::Ready(Ok(None));
             }
         }
+    }
+
+    /// Buffers one more frame. Returns false at the regular end of the stream.
+    fn poll_frame(&mut self, context: &mut Context<'_>) -> Poll<Result<bool, Status>> {
+        let frame = ready!(Pin::new(self.body.get_mut()).poll_frame(context)?);
+        let ended = match frame.map(Frame::into_data) {
+            Some(Ok(data)) => {
+                self.push(data);
+                return Poll::Ready(Ok(true));
+            }
+            Some(Err(trailers)) => self.end(trailers.trailers_ref()),
+            None => self.end(None),
+        };
+        Poll::Ready(ended.map(|_| false))
     }
 
     /// What it means that nothing more comes.

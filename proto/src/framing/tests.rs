@@ -118,6 +118,26 @@ fn what_is_sent_is_received_however_it_is_cut() {
 }
 
 #[test]
+fn the_length_of_a_message_is_known_before_its_body_is_read() {
+    let sent = message(1, Bytes::from(vec![7; 100]));
+    let encoded = Bytes::from(sent.encode_to_vec());
+    let length = encoded.len();
+    let prefix = Bytes::from(vec![0, 0, 0, 0, length as u8]);
+    let receive = |frames: &[Bytes]| {
+        let body = Body::new(Frames(frames.iter().cloned().collect()));
+        Receiving::<ProduceStreamRequest>::new(body, MESSAGE_BYTES_MAX)
+    };
+    let mut truncated = receive(&[prefix.slice(..2), prefix.slice(2..)]);
+    assert_eq!(block_on(truncated.peek_length()).unwrap(), Some(length));
+    assert!(block_on(truncated.message()).is_err());
+
+    let mut whole = receive(&[prefix, encoded]);
+    assert_eq!(block_on(whole.peek_length()).unwrap(), Some(length));
+    assert_eq!(block_on(whole.message()).unwrap(), Some(sent));
+    assert_eq!(block_on(whole.peek_length()).unwrap(), None);
+}
+
+#[test]
 fn it_is_what_other_grpc_sends_and_understands() {
     let sent = messages();
     let (frames, _) = frames(Sending::request(stream::iter(

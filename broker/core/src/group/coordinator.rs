@@ -12,6 +12,7 @@ use super::limits::{
     FIRST_REBALANCE_DELAY_MS_DEFAULT, LOG_BYTES_REWRITE_DEFAULT, OFFSETS_RETENTION_MS_DEFAULT,
     STANDSTILL_MS, STATE_BYTES_MAX_DEFAULT,
 };
+use super::memory::MemoryContext;
 use super::outbox::Outbox;
 use super::record::encode;
 use super::replay::Replay;
@@ -25,8 +26,7 @@ pub struct GroupConfig {
     /// A group without members is deleted, with its offsets, so long after its last member or commit, in
     /// milliseconds.
     pub offsets_retention_ms: u64,
-    /// What its groups may take in memory, in bytes. Nothing joins or is committed for the first time
-    /// beyond it.
+    /// Memory limit for the groups of all coordinators on this broker. It restricts only growth.
     pub state_bytes_max: usize,
     /// Groups are written again once the log is longer than this and three times what they take, in
     /// bytes.
@@ -65,6 +65,9 @@ pub struct Coordinator {
     pub(super) rewrite: Option<Rewrite>,
     /// What surrounds the present turn.
     pub(super) context: TurnContext,
+    pub(super) memory: MemoryContext,
+    /// Memory of the groups when they were read from the log or restored.
+    pub(super) loaded_bytes: usize,
 }
 
 /// Groups on their way to the end of the log.
@@ -101,8 +104,11 @@ impl Coordinator {
             heard_from_ms: context.now.monotonic_ms,
             rewrite: None,
             context: *context,
+            memory: MemoryContext::default(),
+            loaded_bytes: 0,
         };
         coordinator.restore_classic();
+        coordinator.loaded_bytes = coordinator.memory_bytes();
         coordinator.arm_all();
         coordinator
     }
@@ -243,25 +249,6 @@ impl Coordinator {
     pub(super) fn check_storage(&self) -> Result<(), Refusal> {
         match self.context.storage_full {
             true => Err(Refusal::StorageFull),
-            false => Ok(()),
-        }
-    }
-
-    /// Refuses to hold more than the groups may take.
-    pub(super) fn check_room(&self) -> Result<(), Refusal> {
-        self.check_bytes(self.config.state_bytes_max)
-    }
-
-    /// Refuses members of classic groups to have much more to say than when they came. They say a little more each time, of
-    /// what they read, and must not lose their place for that.
-    pub(super) fn check_room_to_grow(&self) -> Result<(), Refusal> {
-        self.check_bytes(self.config.state_bytes_max / 2 * 3)
-    }
-
-    fn check_bytes(&self, bytes_max: usize) -> Result<(), Refusal> {
-        let bytes = self.groups.bytes() + self.classic.bytes();
-        match bytes >= bytes_max {
-            true => Err(Refusal::TooManyGroups { bytes, bytes_max }),
             false => Ok(()),
         }
     }

@@ -54,9 +54,8 @@ pub const EXPIRY_CHECK_MS: RangeInclusive<u64> = 1_000..=3_600_000;
 
 /// How long the offsets of a group without members are kept. Kafka's default.
 pub const OFFSETS_RETENTION_MS_DEFAULT: u64 = 7 * 24 * 60 * 60 * 1_000;
-/// What the groups of one coordinator may take, in bytes of memory. With 16 coordinators on one broker
-/// that is 512 MiB, and 14,000 groups of one member and a few partitions for each coordinator.
-/// Partitions that topics get later are assigned past it.
+/// Memory limit of groups in tests and simulations: about 10,000 groups of one member and a few partitions. A broker
+/// derives its own from its memory limit.
 pub const STATE_BYTES_MAX_DEFAULT: usize = 32 << 20;
 
 /// A batch of records ends with the one that takes it past so many bytes.

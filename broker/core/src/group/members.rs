@@ -123,7 +123,7 @@ impl Coordinator {
     /// takes over a static name.
     fn check_member(&self, key: &GroupKey, join: &Join) -> Result<(), Refusal> {
         let Some(group) = self.groups.get(key) else {
-            return self.check_room();
+            return self.check_new_group();
         };
         let named = join
             .instance
@@ -133,7 +133,7 @@ impl Coordinator {
         let known = known.or_else(|| group.members.get(named?));
         let known_bytes = known.map_or(0, |member| member.kept.subscription.bytes());
         if known_bytes < join.subscription.bytes() {
-            self.check_room()?;
+            self.check_growth()?;
         }
         match known.is_none() && group.members.len() >= MEMBERS_MAX {
             true => Err(Refusal::TooManyMembers { group: key.clone() }),

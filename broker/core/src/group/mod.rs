@@ -48,6 +48,7 @@ mod golden;
 mod key;
 pub mod limits;
 mod members;
+mod memory;
 mod offsets;
 mod outbox;
 mod reconcile;
@@ -72,6 +73,7 @@ pub use description::{
 };
 pub use effect::{Answer, Assignment, Caller, Input, Join, Output, Progress, Refusal, Request};
 pub use key::{GroupEpoch, GroupKey, InstanceId, KeyError, MemberId};
+pub use memory::MemoryContext;
 pub use replay::{Replay, ReplayError};
 pub use state::{Client, CommittedOffset, GroupKind};
 pub use subscription::{Subscription, SubscriptionError, TopicPattern};

@@ -71,11 +71,17 @@ impl Coordinator {
     ) -> Result<Vec<Result<(), Refusal>>, Refusal> {
         self.check_storage()?;
         self.refresh(key);
+        let group = self.groups.get(key);
         let judged = offsets.iter().map(|(partition, offset)| {
             self.check_offset(*partition, offset)?;
-            match by {
-                Committer::Consumer(caller) => self.check_reader(key, caller, *partition),
-                Committer::Classic | Committer::Outsider => Ok(()),
+            if let Committer::Consumer(caller) = by {
+                self.check_reader(key, caller, *partition)?;
+            }
+            // Checked per offset, so that a new partition does not fail the commit of the others.
+            match group.map(|group| group.committed(*partition)) {
+                Some(Some(known)) if known.metadata.len() >= offset.metadata.len() => Ok(()),
+                Some(_) => self.check_growth(),
+                None => Ok(()),
             }
         });
         let results: Vec<Result<(), Refusal>> = judged.collect();
@@ -85,16 +91,12 @@ impl Coordinator {
             .zip(&results)
             .filter(|(_, result)| result.is_ok());
         let mut topics: BTreeMap<TopicId, Vec<_>> = BTreeMap::new();
-        let mut is_more = false;
-        let group = self.groups.get(key);
         for ((partition, offset), _) in accepted {
-            let known = group.and_then(|group| group.committed(partition));
-            is_more |= known.is_none_or(|known| known.metadata.len() < offset.metadata.len());
             let offsets = topics.entry(TopicId(partition.topic)).or_default();
             offsets.push((PartitionIdx(partition.index), Some(offset)));
         }
-        if is_more {
-            self.check_room()?;
+        if group.is_none() && !topics.is_empty() {
+            self.check_new_group()?;
         }
         if matches!(by, Committer::Outsider) && !topics.is_empty() {
             // The group's time to live begins anew.

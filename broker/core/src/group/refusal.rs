@@ -243,8 +243,8 @@ pub enum Refusal {
     },
     /// The coordinator's groups take all that they may.
     #[error(
-        "the groups of this coordinator take {bytes} bytes, at most {bytes_max} are allowed; \
-         delete unused groups"
+        "consumer groups use {bytes} bytes of the broker's memory and may not grow beyond {bytes_max}; \
+         delete unused groups, or raise memory.limit_bytes"
     )]
     TooManyGroups {
         /// What they take.

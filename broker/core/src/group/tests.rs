@@ -1,5 +1,6 @@
 mod classic;
 mod members;
+mod memory;
 mod offsets;
 mod records;
 mod recovery;

@@ -19,6 +19,7 @@ use crate::limits::{
     REPLICATION_ANSWER_BYTES_MAX, REPLICATION_ANSWERS_AT_ONCE, REPLICATION_ASK_AGAIN,
     REPLICATION_FETCHES_PER_MESSAGE, REPLICATION_PAUSE_MAX, REPLICATION_PAUSE_MIN,
 };
+use crate::memory::FollowerMemory;
 use crate::partition::message::Message;
 use crate::partition::registry::Registry;
 use crate::peer::{Images, PeerChannel};
@@ -42,6 +43,8 @@ pub struct Followers {
     pub registry: Arc<Registry>,
     /// The way to others.
     pub connect: Connect,
+    /// Bounds the responses of all leaders together.
+    pub memory: FollowerMemory,
 }
 
 impl Followers {
@@ -122,9 +125,11 @@ impl Followers {
         mut answers: Receiving<v1::ReplicateResponse>,
     ) -> Result<std::convert::Infallible, Status> {
         let room = Arc::new(Semaphore::new(REPLICATION_ANSWERS_AT_ONCE));
-        while let Some(response) = answers.message().await? {
-            let memory = room.clone().acquire_owned().await;
-            let memory = Arc::new(memory.expect("it is never closed"));
+        while let Some(bytes) = answers.peek_length().await? {
+            let slot = room.clone().acquire_owned().await;
+            let (response, reservation) = self.memory.receive(bytes, answers.message()).await;
+            let Some(response) = response? else { break };
+            let memory = Arc::new([slot.expect("it is never closed"), reservation]);
             for answer in response.answers {
                 let answered = match wire::answered(answer) {
                     Ok(answered) => answered,

@@ -11,6 +11,7 @@ use headwater_record::Offset;
 use uuid::Uuid;
 
 use self::node::{Nodes, TOPIC, cluster, peer};
+use crate::limits::MESSAGE_BYTES_MAX;
 use crate::partition::shown::Published;
 
 fn key(index: u32) -> PartitionKey {
@@ -38,6 +39,29 @@ fn a_follower_takes_over_its_leaders_log_byte_for_byte() {
     );
     let refused = nodes.run(follower.append(key(0), Acks::All, 1));
     assert_eq!(refused, Err(Refusal::NotLeader));
+}
+
+#[test]
+fn the_largest_batches_of_several_leaders_pass_through_a_small_share() {
+    let mut image = cluster(3, 3, 3);
+    let update = UpdateTopic {
+        id: TOPIC,
+        expected_revision: image.topic_by_id(TOPIC).unwrap().revision,
+        partitions: None,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config: TopicConfig {
+            message_bytes_max: Some(MESSAGE_BYTES_MAX as _),
+            ..TopicConfig::default()
+        },
+    };
+    image.apply(&Command::UpdateTopic(update)).unwrap();
+    let nodes = Nodes::start(&image, 3);
+    let appends = (0..3).map(|index| {
+        let (leader, _) = nodes.leader_and_follower(key(index));
+        leader.append(key(index), Acks::All, MESSAGE_BYTES_MAX as usize - 1_024)
+    });
+    nodes.run(futures::future::try_join_all(appends)).unwrap();
 }
 
 #[test]

@@ -32,7 +32,8 @@ async fn a_group_goes_on_where_it_was_and_not_behind_what_was_restored() {
         (400, end as u64)
     );
 
-    let new = TestBroker::start_on(dir.path().to_owned(), &bucket, &[]).await;
+    // The memory limit does not apply to restored groups.
+    let new = TestBroker::start_without_group_memory(dir.path().to_owned(), &bucket).await;
     let committed = |offsets: Vec<v1::GroupOffset>| {
         let offsets = offsets.into_iter();
         offsets

@@ -235,6 +235,12 @@ impl TestBroker {
         TestBroker::of(running, dir, bucket, None).await
     }
 
+    /// On a restored directory, with no memory for groups.
+    pub(crate) async fn start_without_group_memory(dir: PathBuf, bucket: &Bucket) -> TestBroker {
+        let running = start_changed(&dir, bucket, false, &[], |it| it.memory.groups_bytes = 0);
+        TestBroker::of(running.await.unwrap(), dir, bucket, None).await
+    }
+
     async fn of(
         running: Running,
         dir: PathBuf,

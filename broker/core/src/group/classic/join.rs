@@ -60,7 +60,10 @@ impl Coordinator {
         if let Some(member) = &join.member {
             return Err(unknown(key, member));
         }
-        self.check_room()?;
+        match known {
+            Some(_) => self.check_growth()?,
+            None => self.check_new_group()?,
+        }
         let (epoch, now_ms) = (self.epoch(key), self.context.now.wall_ms);
         self.write(key, Change::group(GroupKind::Classic, epoch, Some(now_ms)));
         Ok(())
@@ -135,8 +138,8 @@ impl Coordinator {
         }
         let known = itself.and_then(|id| group.members.get(id));
         match known {
-            None => self.check_room(),
-            Some(known) if known.bytes() < new.bytes() => self.check_room_to_grow(),
+            None => self.check_growth(),
+            Some(known) if known.bytes() < new.bytes() => self.check_rejoin(),
             Some(_) => Ok(()),
         }
     }

@@ -35,7 +35,7 @@ use super::relay::Relay;
 use crate::clock::Clock;
 use crate::findings::Findings;
 use crate::limits::REPLICATION_ANSWER_BYTES_MAX;
-use crate::memory::{LimitSource, Memory, MemoryLimit, MemorySplit, Needs};
+use crate::memory::{FollowerMemory, LimitSource, Memory, MemoryLimit, MemorySplit, Needs};
 use crate::metadata::Reconciler;
 use crate::metrics::Metrics;
 use crate::partition::handle::PartitionHandle;
@@ -247,6 +247,8 @@ impl Node {
             fetches,
             registry: registry.clone(),
             connect: Arc::new(connect),
+            // Smaller than many responses, so that all tests show that those still arrive.
+            memory: FollowerMemory::new(64 << 10),
         };
         runtime.spawn(followers.run(std::future::pending()));
         Node {

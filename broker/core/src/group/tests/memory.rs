@@ -1,0 +1,85 @@
+//! The memory limit rejects growth and nothing else.
+
+use crate::group::testing::{Bench, Consumer, join, offset, partition};
+use crate::group::*;
+
+const LIMIT_BYTES: usize = 1 << 20;
+
+fn bench() -> Bench {
+    let config = GroupConfig {
+        state_bytes_max: LIMIT_BYTES,
+        ..GroupConfig::default()
+    };
+    Bench::with_config(&[("orders", 1_000)], config)
+}
+
+fn set_other_bytes(bench: &mut Bench, other_bytes: usize) {
+    bench.coordinator.set_memory_context(MemoryContext {
+        other_bytes,
+        is_restoring: false,
+    });
+}
+
+/// Returns whether each offset was stored.
+fn commit(
+    bench: &mut Bench,
+    group: &str,
+    partitions: impl IntoIterator<Item = u32>,
+) -> Result<Vec<bool>, Refusal> {
+    let offsets = partitions
+        .into_iter()
+        .map(|index| (partition(1, index), offset(1)))
+        .collect();
+    match bench.ask(group, Request::Commit { by: None, offsets })? {
+        Answer::Partitions(results) => Ok(results.iter().map(Result::is_ok).collect()),
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn new_groups_are_rejected_before_existing_ones_stop_growing() {
+    let mut bench = bench();
+    commit(&mut bench, "old", 0..500).unwrap();
+    set_other_bytes(&mut bench, LIMIT_BYTES / 4 * 3);
+    let error = commit(&mut bench, "new", [0]).unwrap_err().to_string();
+    assert!(
+        error.ends_with("beyond 786432; delete unused groups, or raise memory.limit_bytes"),
+        "{error}"
+    );
+    assert_eq!(commit(&mut bench, "old", [500]), Ok(vec![true]));
+
+    set_other_bytes(&mut bench, LIMIT_BYTES);
+    assert_eq!(commit(&mut bench, "old", [0, 501]), Ok(vec![true, false]));
+    set_other_bytes(&mut bench, 0);
+    assert_eq!(commit(&mut bench, "new", [0]), Ok(vec![true]));
+}
+
+#[test]
+fn groups_stored_above_the_limit_load_commit_and_take_a_member() {
+    let mut bench = bench();
+    bench.config.state_bytes_max = LIMIT_BYTES / 16;
+    commit(&mut bench, "old", 0..1_000).unwrap();
+    bench.restart();
+    assert!(bench.coordinator.memory_bytes() > bench.config.state_bytes_max);
+
+    assert_eq!(commit(&mut bench, "old", 0..1_000), Ok(vec![true; 1_000]));
+    assert!(commit(&mut bench, "new", [0]).is_err());
+    let member = Consumer::join(&mut bench, "old", join("first", &["orders"]));
+    assert_eq!(member.reads.len(), 1_000);
+    let second = Request::Join(Box::new(join("second", &["orders"])));
+    let rejected = bench.ask("old", second);
+    assert!(matches!(rejected, Err(Refusal::TooManyGroups { .. })));
+}
+
+#[test]
+fn restored_groups_count_as_stored() {
+    let mut bench = bench();
+    bench.coordinator.set_memory_context(MemoryContext {
+        other_bytes: LIMIT_BYTES,
+        is_restoring: true,
+    });
+    assert_eq!(commit(&mut bench, "old", 0..500), Ok(vec![true; 500]));
+    set_other_bytes(&mut bench, LIMIT_BYTES);
+    assert_eq!(commit(&mut bench, "old", [500]), Ok(vec![true]));
+    assert!(commit(&mut bench, "new", [0]).is_err());
+}
