@@ -9,6 +9,7 @@ mod documentation;
 mod error;
 mod file;
 mod keys;
+pub(crate) mod log_filter;
 mod origin;
 mod parse;
 mod print;

@@ -2,6 +2,7 @@
 
 use std::error::Error;
 use std::io;
+use std::sync::Arc;
 
 use futures::future::join_all;
 use headwater_core::ids::BrokerId;
@@ -12,8 +13,11 @@ use tokio::time::{sleep, timeout};
 use tonic::Status;
 
 use crate::admin_http::Readiness;
-use crate::facade::Broker;
+use crate::clock::Clock;
 use crate::limits::{CONTACT_POLL_INTERVAL, CONTACT_PROBE_TIMEOUT};
+use crate::metadata::MetadataHandle;
+use crate::peer::forward::Forwarding;
+use crate::session::Session;
 
 const ISOLATED: &str = "this broker cannot reach the quorum, which may be working without it; \
                         check the network between the brokers";
@@ -40,31 +44,34 @@ enum Probe {
     Silent,
 }
 
-impl Broker {
-    /// Follows this broker's contact with the quorum.
-    pub fn contact(&self) -> watch::Receiver<Contact> {
-        self.shared.contact.subscribe()
-    }
-
-    /// Whether clients should prefer another broker's metadata.
-    pub fn has_lost_quorum(&self) -> bool {
-        *self.shared.contact.borrow() != Contact::Connected
-    }
+/// A single broker is its own quorum.
+pub(crate) fn in_quorum(metadata: &MetadataHandle, session: &Session, clock: &Clock) -> bool {
+    let is_alone = metadata.image().brokers().count() < 2;
+    let has_session = !session.is_over(clock.now().monotonic_ms);
+    is_alone || (has_session && metadata.quorum().leader.is_some())
 }
 
-/// Keeps [`Broker::contact`] and the readiness current. Never returns.
-pub(crate) async fn monitor(broker: &Broker, readiness: watch::Sender<Readiness>) {
+pub(crate) struct MonitorParts {
+    pub(crate) metadata: MetadataHandle,
+    pub(crate) session: Session,
+    pub(crate) clock: Clock,
+    pub(crate) forwarding: Option<Arc<Forwarding>>,
+    pub(crate) contact: watch::Sender<Contact>,
+}
+
+/// Keeps the contact and the readiness current. Never returns.
+pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readiness>) {
     let mut previous = Contact::Connected;
     loop {
         sleep(CONTACT_POLL_INTERVAL).await;
-        let observed = observe(broker).await;
+        let observed = observe(&parts).await;
         // A loss counts once it is seen twice in a row: brokers learn of a new quorum leader at different times.
         let repeated = std::mem::replace(&mut previous, observed) == observed;
         if !repeated && observed != Contact::Connected {
             continue;
         }
         let update = |contact: &mut Contact| std::mem::replace(contact, observed) != observed;
-        if broker.shared.contact.send_if_modified(update) {
+        if parts.contact.send_if_modified(update) {
             tracing::info!(contact = ?observed, "contact with the quorum has changed");
         }
         // Other reasons to be unready take precedence.
@@ -83,14 +90,15 @@ pub(crate) async fn monitor(broker: &Broker, readiness: watch::Sender<Readiness>
     }
 }
 
-async fn observe(broker: &Broker) -> Contact {
-    if broker.in_quorum() {
+async fn observe(parts: &MonitorParts) -> Contact {
+    let is_connected = || in_quorum(&parts.metadata, &parts.session, &parts.clock);
+    if is_connected() {
         return Contact::Connected;
     }
-    let voters = broker.metadata.quorum().voters.present.clone();
-    let others = voters.iter().filter(|id| **id != broker.identity.broker_id);
-    let probes = join_all(others.map(|id| probe(broker, *id))).await;
-    match broker.in_quorum() {
+    let voters = parts.metadata.quorum().voters.present.clone();
+    let others = voters.iter().filter(|id| **id != parts.metadata.own());
+    let probes = join_all(others.map(|id| probe(parts, *id))).await;
+    match is_connected() {
         true => Contact::Connected,
         false => classify(voters.len(), &probes),
     }
@@ -104,8 +112,8 @@ fn classify(voters: usize, probes: &[Probe]) -> Contact {
     }
 }
 
-async fn probe(broker: &Broker, peer: BrokerId) -> Probe {
-    let Some(Ok(channel)) = broker.forwarding.as_ref().map(|it| it.channel(peer)) else {
+async fn probe(parts: &MonitorParts, peer: BrokerId) -> Probe {
+    let Some(Ok(channel)) = parts.forwarding.as_ref().map(|it| it.channel(peer)) else {
         return Probe::NotInQuorum;
     };
     let mut client = ClusterServiceClient::new(channel);

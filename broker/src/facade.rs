@@ -4,10 +4,12 @@
 //! the memory before it holds bytes. Offsets, order and durability are decided behind it, in `headwater-core`.
 
 mod admin;
+mod cluster;
 mod fetch;
 mod forwarded;
 mod group;
 mod health;
+mod metrics;
 mod operate;
 mod positions;
 mod produce;
@@ -30,6 +32,7 @@ pub use group::{
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
+use headwater_log::Now;
 pub use produce::{ProduceRequest, Produced, RecordsRequest};
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
@@ -37,7 +40,7 @@ pub use verify::{Verified, VerifyEvent};
 
 use crate::auth::{Action, Authorizer, Principal, Resource};
 use crate::clock::Clock;
-use crate::config::Settings;
+use crate::config::{Limits, Settings};
 use crate::contact::Contact;
 use crate::error::BrokerError;
 use crate::findings::{Findings, MissingTopics};
@@ -66,47 +69,69 @@ pub struct BrokerIdentity {
     pub broker_id: BrokerId,
 }
 
-/// A running broker.
-pub struct Broker {
+/// The dependencies of a [`Broker`].
+pub(crate) struct BrokerParts {
     /// What it runs with.
-    pub settings: Arc<Settings>,
+    pub(crate) settings: Arc<Settings>,
     /// Who it is.
-    pub identity: BrokerIdentity,
+    pub(crate) identity: BrokerIdentity,
     /// The address that clients are told, `host:port`.
-    pub advertised: String,
+    pub(crate) advertised: String,
     /// The cluster's metadata.
-    pub metadata: MetadataHandle,
+    pub(crate) metadata: MetadataHandle,
     /// Whether the quorum still counts on this broker.
-    pub session: Session,
+    pub(crate) session: Session,
     /// Whether the data directory is well.
-    pub storage: Arc<Storage>,
+    pub(crate) storage: Arc<Storage>,
     /// Counters.
-    pub metrics: Metrics,
+    pub(crate) metrics: Metrics,
     /// What was found at the start and has not gone away.
-    pub findings: Findings,
+    pub(crate) findings: Findings,
     /// Object storage for sealed segments.
-    pub tier: Option<Arc<BrokerTier>>,
+    pub(crate) tier: Option<Arc<BrokerTier>>,
     /// The partitions.
-    pub registry: Arc<Registry>,
+    pub(crate) registry: Arc<Registry>,
     /// Coordinators of groups.
-    pub groups: Groups,
+    pub(crate) groups: Arc<Groups>,
     /// The way of requests to other brokers; `None` without one.
-    pub forwarding: Option<Arc<Forwarding>>,
+    pub(crate) forwarding: Option<Arc<Forwarding>>,
     /// The clocks.
-    pub clock: Clock,
+    pub(crate) clock: Clock,
     /// Decides who may do what.
-    pub authorizer: Box<dyn Authorizer>,
+    pub(crate) authorizer: Box<dyn Authorizer>,
     /// What requests and answers may hold.
-    pub memory: Memory,
+    pub(crate) memory: Memory,
     /// Turns true when the broker is about to stop.
-    pub draining: watch::Receiver<bool>,
-    /// What calls share besides.
-    pub shared: Shared,
+    pub(crate) draining: watch::Receiver<bool>,
+    /// Written by the contact monitor.
+    pub(crate) contact: watch::Sender<Contact>,
+}
+
+/// A running broker. The fields are documented in `BrokerParts`.
+pub struct Broker {
+    settings: Arc<Settings>,
+    identity: BrokerIdentity,
+    advertised: String,
+    metadata: MetadataHandle,
+    session: Session,
+    storage: Arc<Storage>,
+    metrics: Metrics,
+    findings: Findings,
+    tier: Option<Arc<BrokerTier>>,
+    registry: Arc<Registry>,
+    groups: Arc<Groups>,
+    forwarding: Option<Arc<Forwarding>>,
+    clock: Clock,
+    authorizer: Box<dyn Authorizer>,
+    memory: Memory,
+    draining: watch::Receiver<bool>,
+    contact: watch::Sender<Contact>,
+    shared: Shared,
 }
 
 /// What calls share besides the broker's parts.
 #[derive(Default)]
-pub struct Shared {
+struct Shared {
     /// Held by whoever looks for a time on the disk. Searches of the tier take turns of their own: they have a time limit,
     /// and one on the disk may read for long.
     searching: Arc<Mutex<()>>,
@@ -116,12 +141,49 @@ pub struct Shared {
     raising: Arc<Mutex<()>>,
     tails: TailCache,
     missing_topics: MissingTopics,
-    pub(crate) contact: watch::Sender<Contact>,
     next_stream: AtomicU64,
     next_partition: AtomicU64,
 }
 
 impl Broker {
+    pub(crate) fn new(parts: BrokerParts) -> Broker {
+        Broker {
+            settings: parts.settings,
+            identity: parts.identity,
+            advertised: parts.advertised,
+            metadata: parts.metadata,
+            session: parts.session,
+            storage: parts.storage,
+            metrics: parts.metrics,
+            findings: parts.findings,
+            tier: parts.tier,
+            registry: parts.registry,
+            groups: parts.groups,
+            forwarding: parts.forwarding,
+            clock: parts.clock,
+            authorizer: parts.authorizer,
+            memory: parts.memory,
+            draining: parts.draining,
+            contact: parts.contact,
+            shared: Shared::default(),
+        }
+    }
+
+    /// The configured limits on requests and streams.
+    pub fn limits(&self) -> &Limits {
+        &self.settings.limits
+    }
+
+    /// The namespace of topics and groups that are named without one.
+    pub fn default_namespace(&self) -> &str {
+        &self.settings.default_namespace
+    }
+
+    /// The same clock that stamps records and quorum responses.
+    pub fn now(&self) -> Now {
+        self.clock.now()
+    }
+
     /// Turns true when the broker is about to stop.
     pub fn draining(&self) -> watch::Receiver<bool> {
         self.draining.clone()
@@ -160,6 +222,11 @@ impl Broker {
             kind: resource.into(),
             resource: resource.to_string(),
         })
+    }
+
+    /// Like [`Broker::authorize`], without building an error.
+    pub fn allows(&self, principal: &Principal, action: Action, resource: Resource<'_>) -> bool {
+        self.authorizer.allows(principal, action, resource)
     }
 
     /// Whether something is shown to a principal. Lists leave out what is not.

@@ -23,8 +23,7 @@ use prometheus_client::registry::{Metric, Registry, Unit};
 
 use cluster::ClusterMetrics;
 use findings::FindingMetrics;
-use groups::GroupMetrics;
-pub use groups::{GroupLag, GroupTopic};
+pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 use process::ProcessCollector;
 
 /// The reason of an error: one of the stable words in the answers.

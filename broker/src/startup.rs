@@ -12,7 +12,9 @@ mod listen;
 mod monitor;
 mod registration;
 mod replicas;
+mod restored_groups;
 mod running;
+mod serve;
 mod stages;
 mod upkeep;
 

@@ -10,7 +10,6 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::limits::GROUPS_RESERVE_SHARE;
-use crate::partition::message::{Message, ShardMailbox};
 
 /// Whether the data directory is well. A failed write or sync is final: no shard confirms anything
 /// after it, a marker is left for the next start, and the broker stops.
@@ -31,7 +30,7 @@ pub struct Storage {
     limits: GuardLimits,
     failed: AtomicBool,
     failure: watch::Sender<Option<String>>,
-    shards: Mutex<Vec<ShardMailbox>>,
+    failure_callbacks: Mutex<Vec<Box<dyn Fn() + Send>>>,
 }
 
 impl Storage {
@@ -48,13 +47,13 @@ impl Storage {
             limits,
             failed: AtomicBool::new(false),
             failure: watch::channel(None).0,
-            shards: Mutex::default(),
+            failure_callbacks: Mutex::default(),
         })
     }
 
-    /// Those who have to know when the directory fails.
-    pub fn set_shards(&self, shards: Vec<ShardMailbox>) {
-        *self.shards.lock() = shards;
+    /// The callback runs on the thread that reports the failure, and must not block.
+    pub fn on_failure(&self, callback: impl Fn() + Send + 'static) {
+        self.failure_callbacks.lock().push(Box::new(callback));
     }
 
     /// Whether the disk guard refuses new records.
@@ -110,8 +109,8 @@ impl Storage {
 
     fn tell_failure(&self, reason: &str) {
         self.failure.send_replace(Some(reason.to_owned()));
-        for shard in self.shards.lock().iter() {
-            shard.send(Message::StorageFailed);
+        for callback in self.failure_callbacks.lock().iter() {
+            callback();
         }
     }
 

@@ -257,7 +257,7 @@ fn logging(reader: &Reader<'_>) -> Result<Logging, ConfigError> {
             1_i64 => LogFormat::Text,
             _ => LogFormat::Json,
         },
-        level: reader.text("log.level", crate::telemetry::check_level)?,
+        level: reader.text("log.level", super::log_filter::check_level)?,
     })
 }
 

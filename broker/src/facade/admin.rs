@@ -278,11 +278,9 @@ impl Broker {
 
     /// Raises the feature level first if the command needs that, which rules out a return to an older version.
     pub(super) async fn propose_at_level(&self, command: Command) -> Result<(), BrokerError> {
-        let level = command.feature_level();
-        if level > self.image().feature_level() {
-            let raise = Command::RaiseFeatureLevel { level };
-            self.metadata.propose(raise).await?;
-        }
+        self.metadata
+            .raise_feature_level(command.feature_level())
+            .await?;
         self.metadata.propose(command).await.map(drop)
     }
 

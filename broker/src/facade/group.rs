@@ -11,7 +11,7 @@ pub use classic::ClassicJoin;
 use headwater_core::group::classic::Request as ClassicRequest;
 use headwater_core::group::limits::GROUP_NAME_BYTES_MAX;
 use headwater_core::group::{
-    Answer, GroupDescription, GroupKey, KeyError, Progress, Refusal, Request,
+    Answer, GroupDescription, GroupKey, KeyError, MemberId, Progress, Refusal, Request,
 };
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
@@ -23,6 +23,7 @@ pub use view::{GroupView, Lag, PartitionView};
 use super::Broker;
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
+use crate::group::Attendance;
 use crate::peer::forward::GroupQuestion;
 
 impl Broker {
@@ -68,9 +69,8 @@ impl Broker {
             Request::DeleteOffsets(_) | Request::Delete => Action::Administer,
         };
         self.authorize(principal, action, Resource::Group(group))?;
-        if needs_kafka_level(group, &request) && self.image().feature_level() < KAFKA_LEVEL {
-            let raise = Command::RaiseFeatureLevel { level: KAFKA_LEVEL };
-            self.metadata.propose_repeatable(raise).await?;
+        if needs_kafka_level(group, &request) {
+            self.metadata.raise_feature_level(KAFKA_LEVEL).await?;
         }
         if self.image().groups_topic().is_none() {
             match request {
@@ -120,6 +120,11 @@ impl Broker {
             }
         };
         Ok(answer?)
+    }
+
+    /// Subscribes a member's connection to its new assignments.
+    pub fn attend_group(&self, group: GroupKey, member: MemberId) -> Attendance {
+        self.groups.attend(group, member)
     }
 
     /// Who coordinates a group; `None` if nobody does at present.
@@ -200,10 +205,7 @@ impl Broker {
 
     /// Creates the topic in which groups keep their records, which older versions cannot read.
     async fn create_groups_topic(&self) -> Result<(), BrokerError> {
-        let level = GROUPS_LEVEL;
-        self.metadata
-            .propose_repeatable(Command::RaiseFeatureLevel { level })
-            .await?;
+        self.metadata.raise_feature_level(GROUPS_LEVEL).await?;
         let create = CreateGroupsTopic {
             id: TopicId(Uuid::new_v4()),
             create_time_ms: self.clock.now().wall_ms,

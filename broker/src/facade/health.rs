@@ -67,7 +67,7 @@ impl Broker {
         findings.extend(self.not_compacted());
         findings.extend(self.groups.findings());
         findings.extend(self.missing_topics());
-        if let Some(retired) = self.retired() {
+        if let Some(retired) = self.metadata.retired() {
             let node_name = self.settings.node_name.clone();
             findings.push(Finding::new(Reason::BrokerRetired, node_name, retired));
         }
@@ -94,20 +94,6 @@ impl Broker {
         let (image, now_ms) = (self.image(), self.clock.now().monotonic_ms);
         let exists = |name: &TopicName| image.topic(name).is_some();
         self.shared.missing_topics.findings(now_ms, exists)
-    }
-
-    /// False if the metadata here may be stale. The session also expires when a hung disk freezes the quorum's status.
-    pub fn in_quorum(&self) -> bool {
-        let is_alone = self.image().brokers().count() < 2;
-        let has_session = !self.session.is_over(self.clock.now().monotonic_ms);
-        is_alone || (has_session && self.metadata.quorum().leader.is_some())
-    }
-
-    /// What to say of this broker if the cluster goes on without it for good.
-    pub fn retired(&self) -> Option<String> {
-        let own = self.identity.broker_id;
-        let is_retired = self.image().broker(own).is_none();
-        is_retired.then(|| format!("broker {own} was decommissioned"))
     }
 
     fn storage_full(&self, data_dir: String) -> Finding {

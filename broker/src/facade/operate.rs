@@ -54,12 +54,9 @@ impl Broker {
         command: Command,
     ) -> Result<(), BrokerError> {
         self.authorize(principal, Action::Administer, Resource::Cluster)?;
-        let level = command.feature_level();
-        if level > self.image().feature_level() {
-            self.metadata
-                .propose(Command::RaiseFeatureLevel { level })
-                .await?;
-        }
+        self.metadata
+            .raise_feature_level(command.feature_level())
+            .await?;
         // A refused command would take a place in the quorum's log all the same, and the operator asks again and again.
         (*self.image()).clone().apply(&command)?;
         self.metadata.propose(command).await?;

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use headwater_core::ids::ProducerId;
-use headwater_core::metadata::{Command, KAFKA_LEVEL};
+use headwater_core::metadata::KAFKA_LEVEL;
 use headwater_core::names::ProducerName;
 use headwater_core::replica::{
     Acks, Append, DuplicateIf, Input, Order, OrderStream, Outcome, PipelinePosition, Refusal,
@@ -74,6 +74,11 @@ impl Broker {
         Ok(Batch::verify(bytes, MESSAGE_BYTES_MAX as usize)?)
     }
 
+    /// Waits for memory for a client's request. The caller reads nothing meanwhile, which is the back-pressure.
+    pub async fn reserve_request(&self, bytes: usize) -> OwnedSemaphorePermit {
+        self.memory.ingest.take(bytes).await
+    }
+
     /// Appends one batch and waits for its outcome.
     pub async fn produce(&self, request: ProduceRequest) -> Produced {
         let topic = request.partition.topic().clone();
@@ -82,25 +87,31 @@ impl Broker {
             request.batch.header().record_count,
             request.batch.bytes().len(),
         );
-        let memory = self.memory.ingest.take(bytes).await;
+        let memory = self.reserve_request(bytes).await;
         let (sender, answer) = oneshot::channel();
         self.append(request, ReplyRoute::Call(sender), memory);
         let result = answer.await.unwrap_or(Err(Refusal::OutcomeUnknown));
-        self.metrics.observe_produce(records, bytes, result.is_ok());
-        if let Err(refusal) = &result {
-            self.raise_producer_limit(refusal);
-        }
         let result = result.map_err(|refusal| BrokerError::Refused {
             topic: topic.to_string(),
             partition,
             refusal,
         });
+        self.observe_produce(records, bytes, result.as_ref().err());
         Produced { partition, result }
+    }
+
+    /// Must follow each [`Broker::append`] of a client's batch.
+    pub fn observe_produce(&self, records: u32, bytes: usize, error: Option<&BrokerError>) {
+        self.metrics
+            .observe_produce(records, bytes, error.is_none());
+        if let Some(BrokerError::Refused { refusal, .. }) = error {
+            self.raise_producer_limit(refusal);
+        }
     }
 
     /// Raises the feature level in the background if a batch was refused for the lower limit of producers, and all brokers
     /// support the higher one. The producer's retry then succeeds.
-    pub fn raise_producer_limit(&self, refusal: &Refusal) {
+    fn raise_producer_limit(&self, refusal: &Refusal) {
         let (image, level) = (self.image(), KAFKA_LEVEL);
         let is_due = matches!(refusal, Refusal::TooManyProducers { .. })
             && image.feature_level() < level
@@ -109,7 +120,7 @@ impl Broker {
             let metadata = self.metadata.clone();
             tokio::spawn(async move {
                 let _guard = guard;
-                if let Err(error) = metadata.propose(Command::RaiseFeatureLevel { level }).await {
+                if let Err(error) = metadata.raise_feature_level(level).await {
                     tracing::warn!(%error, level, "cannot raise the feature level for more producers");
                 }
             });

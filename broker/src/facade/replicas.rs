@@ -1,6 +1,6 @@
 //! Reports on the replicas that this broker holds, as leader or follower.
 
-use headwater_log::{ActiveProducer, PartitionKey};
+use headwater_log::{ActiveProducer, DiskSpace, PartitionKey};
 
 use super::Broker;
 use crate::peer::fan_out::RemoteBrokers;
@@ -12,6 +12,11 @@ impl Broker {
             metadata: &self.metadata,
             forwarding: self.forwarding.as_deref(),
         }
+    }
+
+    /// As of the last disk check.
+    pub(crate) fn disk_space(&self) -> DiskSpace {
+        self.storage.space()
     }
 
     /// This broker's data directory.
@@ -31,7 +36,10 @@ impl Broker {
 
     /// The producers that the local replica knows; `None` if this broker has no open replica of the partition.
     pub(crate) async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>> {
-        let handle = self.registry.get(key).filter(|_| self.holds(key))?;
+        let handle = self
+            .registry
+            .get(key)
+            .filter(|_| self.metadata.holds(key))?;
         handle.active_producers().await
     }
 }

@@ -94,14 +94,6 @@ impl Broker {
         address.cloned().unwrap_or_default()
     }
 
-    /// Whether this broker is one of the partition's replicas. A removed replica stays open for a while, and is stale.
-    pub fn holds(&self, key: PartitionKey) -> bool {
-        let (image, own) = (self.image(), self.identity.broker_id);
-        image
-            .partition(key)
-            .is_some_and(|it| it.replicas.contains(&own))
-    }
-
     /// A partition of which this broker has a replica.
     pub fn partition_by_key(&self, key: PartitionKey) -> Option<PartitionRef> {
         Some(PartitionRef {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use headwater_core::group::{Answer, GroupKey, Input, MemberId, Refusal};
 use headwater_core::ids::PartitionIdx;
@@ -15,11 +15,12 @@ use tokio::time::timeout;
 
 use super::attended::{Attendance, Attended};
 use super::driver::Driver;
+use super::parts::CoordinatorParts;
 use super::question::Question;
 use super::topics::Topics;
-use crate::facade::Broker;
 use crate::findings::Finding;
 use crate::limits::{COORDINATOR_QUESTIONS_MAX, COORDINATOR_WAIT};
+use crate::metadata::MetadataHandle;
 
 /// The way to the coordinators of this broker.
 #[derive(Default)]
@@ -58,6 +59,11 @@ impl Groups {
         answer.await.unwrap_or(Err(Refusal::NotCoordinator))
     }
 
+    /// Suspends the memory limit while offsets from a backup are committed.
+    pub(crate) fn set_restoring(&self, is_restoring: bool) {
+        self.is_restoring.store(is_restoring, Ordering::Release);
+    }
+
     /// The partitions of the groups topic whose coordinators run here.
     pub(super) fn partitions(&self) -> Vec<u32> {
         self.running.borrow().keys().copied().collect()
@@ -79,14 +85,18 @@ impl Groups {
 }
 
 /// Keeps a coordinator for each partition of the groups topic that this broker leads, until `stopped`.
-pub(crate) async fn run(broker: Arc<Broker>, stopped: impl Future<Output = ()>) {
-    let mut topology = broker.metadata.watch_topology();
+pub(crate) async fn run(
+    groups: Arc<Groups>,
+    parts: Arc<CoordinatorParts>,
+    stopped: impl Future<Output = ()>,
+) {
+    let mut topology = parts.metadata.watch_topology();
     let mut drivers = JoinSet::new();
     tokio::pin!(stopped);
     loop {
         topology.mark_unchanged();
-        let led = led(&broker);
-        broker.groups.running.send_if_modified(|running| {
+        let led = led(&parts.metadata);
+        groups.running.send_if_modified(|running| {
             let before = running.len();
             running.retain(|partition, running| led.get(partition) == Some(&running.epoch));
             let mut is_changed = running.len() != before;
@@ -94,7 +104,12 @@ pub(crate) async fn run(broker: Arc<Broker>, stopped: impl Future<Output = ()>) 
                 running.entry(partition).or_insert_with(|| {
                     is_changed = true;
                     let (questions, asked) = mpsc::channel(COORDINATOR_QUESTIONS_MAX);
-                    let driver = Driver::new(broker.clone(), PartitionIdx(partition), asked);
+                    let driver = Driver::new(
+                        groups.clone(),
+                        parts.clone(),
+                        PartitionIdx(partition),
+                        asked,
+                    );
                     drivers.spawn(driver.run());
                     Coordinator { epoch, questions }
                 });
@@ -107,18 +122,18 @@ pub(crate) async fn run(broker: Arc<Broker>, stopped: impl Future<Output = ()>) 
             () = &mut stopped => break,
         }
     }
-    broker.groups.running.send_replace(BTreeMap::new());
+    groups.running.send_replace(BTreeMap::new());
     drivers.join_all().await;
 }
 
 /// The partitions of the groups topic that this broker leads, with the leadership of each.
-fn led(broker: &Broker) -> BTreeMap<u32, LeaderEpoch> {
-    let image = broker.image();
+fn led(metadata: &MetadataHandle) -> BTreeMap<u32, LeaderEpoch> {
+    let image = metadata.image();
     let topic = image.groups_topic().and_then(|id| image.topic_by_id(id));
     let partitions = topic
         .into_iter()
         .flat_map(|topic| (0..).zip(&topic.partitions));
-    let own = Some(broker.identity.broker_id);
+    let own = Some(metadata.own());
     partitions
         .filter(|(_, partition)| partition.leader == own)
         .map(|(index, partition)| (index, partition.leader_epoch))

@@ -6,26 +6,28 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use headwater_core::group::{
-    Answer, Coordinator, GroupConfig, Input, MemoryContext, Output, Refusal, Replay, ReplayError,
-    classic,
+    Answer, Coordinator, Input, MemoryContext, Output, Refusal, Replay, ReplayError, classic,
 };
 use headwater_core::ids::PartitionIdx;
-use headwater_core::replica::{self, Acks, DuplicateIf, PipelinePosition, Ticket, TurnContext};
+use headwater_core::replica::{
+    self, Acks, Append, DuplicateIf, PipelinePosition, Ticket, TurnContext,
+};
 use headwater_log::LogError;
 use headwater_record::{Batch, Offset, batches};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, interval, sleep};
 
+use super::coordinators::Groups;
+use super::parts::CoordinatorParts;
 use super::question::Question;
-use crate::facade::{Broker, ProduceRequest, Route};
 use crate::limits::{
     COORDINATOR_PAUSE, COORDINATOR_QUESTIONS_MAX, COORDINATOR_READ_BYTES, COORDINATOR_TICK,
     GROUP_MEMORY_WARNING_INTERVAL,
 };
 use crate::memory::GroupAccount;
-use crate::partition::read::PartitionRef;
-use crate::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
+use crate::partition::handle::PartitionHandle;
+use crate::partition::reply::{ReplyRoute, ReplyTo, StreamReply, StreamSlot};
 
 /// Why a coordinator cannot begin.
 #[derive(Debug, thiserror::Error)]
@@ -40,19 +42,22 @@ enum Unreadable {
 
 /// Runs a coordinator for as long as somebody can ask it.
 pub(super) struct Driver {
-    broker: Arc<Broker>,
+    groups: Arc<Groups>,
+    parts: Arc<CoordinatorParts>,
     partition: PartitionIdx,
     questions: mpsc::Receiver<Question>,
 }
 
 impl Driver {
     pub(super) fn new(
-        broker: Arc<Broker>,
+        groups: Arc<Groups>,
+        parts: Arc<CoordinatorParts>,
         partition: PartitionIdx,
         questions: mpsc::Receiver<Question>,
     ) -> Driver {
         Driver {
-            broker,
+            groups,
+            parts,
             partition,
             questions,
         }
@@ -75,10 +80,10 @@ impl Driver {
     }
 
     /// Reads the groups from the log.
-    async fn replay(&self) -> Result<(PartitionRef, Replay), Unreadable> {
+    async fn replay(&self) -> Result<(Arc<PartitionHandle>, Replay), Unreadable> {
         let partition = self.find().ok_or(Unreadable::Offline)?;
-        partition.handle.shown.opened().await;
-        let shown = partition.handle.published().ok_or(Unreadable::Offline)?;
+        partition.shown.opened().await;
+        let shown = partition.published().ok_or(Unreadable::Offline)?;
         let read = move || {
             let view = &shown.view;
             let mut replay = Replay::new(view.log_start());
@@ -95,39 +100,37 @@ impl Driver {
         Ok((partition, replay?))
     }
 
-    fn find(&self) -> Option<PartitionRef> {
-        let image = self.broker.image();
-        let topic = image.topic_by_id(image.groups_topic()?)?;
-        match self.broker.route(topic, self.partition) {
-            Ok(Route::Here(partition)) => Some(partition),
-            _ => None,
-        }
+    /// The coordinator's partition, if this broker leads it.
+    fn find(&self) -> Option<Arc<PartitionHandle>> {
+        let image = self.parts.metadata.image();
+        let key = image.groups_topic()?.partition(self.partition);
+        let is_leader = image.partition(key)?.leader == Some(self.parts.metadata.own());
+        self.parts.registry.get(key).filter(|_| is_leader)
     }
 
     /// Lets the coordinator take its turns until nobody can ask it any more, or until an append fails: then the groups
     /// have to be read again.
-    async fn coordinate(&mut self, partition: PartitionRef, replay: Replay) -> ControlFlow<()> {
-        let broker = self.broker.clone();
-        let mut topology = broker.metadata.watch_topology();
+    async fn coordinate(
+        &mut self,
+        partition: Arc<PartitionHandle>,
+        replay: Replay,
+    ) -> ControlFlow<()> {
+        let (groups, parts) = (self.groups.clone(), self.parts.clone());
+        let mut topology = parts.metadata.watch_topology();
         topology.mark_unchanged();
-        let topics = || broker.groups.topics.of(&broker.image());
-        let config = GroupConfig {
-            offsets_retention_ms: broker.settings.offsets_retention.as_millis() as u64,
-            first_rebalance_delay_ms: broker.settings.first_rebalance_delay.as_millis() as u64,
-            state_bytes_max: broker.memory.groups.limit_bytes(),
-            ..GroupConfig::default()
-        };
-        let coordinator = Coordinator::new(config, replay, topics(), &context(&broker));
+        let topics = || groups.topics.of(&parts.metadata.image());
+        let coordinator = Coordinator::new(parts.config, replay, topics(), &context(&parts));
         let (appended, mut outcomes) = mpsc::unbounded_channel();
         let mut turns = Turns {
-            broker: broker.clone(),
+            groups: groups.clone(),
+            parts: parts.clone(),
             partition,
             coordinator,
             waiting: HashMap::new(),
             next_ticket: 0,
             appended,
             appends: 0,
-            memory: broker.memory.groups.account(),
+            memory: parts.state_memory.account(),
             last_memory_warning: None,
         };
         let mut tick = interval(COORDINATOR_TICK);
@@ -150,7 +153,7 @@ impl Driver {
                     if let Err(refusal) = result {
                         tracing::warn!(%refusal, partition = self.partition.0, "a record of groups was refused");
                         if refusal == replica::Refusal::StorageFull {
-                            let storage = broker.storage.clone();
+                            let storage = parts.storage.clone();
                             drop(spawn_blocking(move || storage.make_room_for_groups()).await);
                         }
                         turns.abandon(&mut outcomes).await;
@@ -184,8 +187,9 @@ impl Driver {
 
 /// A coordinator, and what it waits for.
 struct Turns {
-    broker: Arc<Broker>,
-    partition: PartitionRef,
+    groups: Arc<Groups>,
+    parts: Arc<CoordinatorParts>,
+    partition: Arc<PartitionHandle>,
     coordinator: Coordinator,
     waiting: HashMap<Ticket, oneshot::Sender<Result<Answer, Refusal>>>,
     next_ticket: u64,
@@ -211,24 +215,20 @@ impl Turns {
     }
 
     async fn turn(&mut self, inputs: Vec<Input>) {
-        let committed = self
-            .partition
-            .handle
-            .published()
-            .map(|shown| shown.high_watermark);
+        let committed = self.partition.published().map(|shown| shown.high_watermark);
         let inputs = committed.map(Input::Committed).into_iter().chain(inputs);
         self.coordinator.set_memory_context(MemoryContext {
             other_bytes: self.memory.other_bytes(),
-            is_restoring: self.broker.groups.is_restoring.load(Ordering::Acquire),
+            is_restoring: self.groups.is_restoring.load(Ordering::Acquire),
         });
-        let outputs = self.coordinator.turn(&context(&self.broker), inputs);
+        let outputs = self.coordinator.turn(&context(&self.parts), inputs);
         self.memory.set(self.coordinator.memory_bytes());
         for output in outputs {
             match output {
                 Output::Append { at, batch } => self.append(at, batch).await,
                 Output::Answer(ticket, answer) => self.answer(ticket, answer),
                 Output::Assigned { group, member, .. } => {
-                    self.broker.groups.attended.tell(group, member);
+                    self.groups.attended.tell(group, member);
                 }
                 Output::MoveStart(start) => self.move_start(start),
             }
@@ -236,10 +236,11 @@ impl Turns {
     }
 
     async fn append(&mut self, at: Offset, batch: Batch) {
-        let memory = self.broker.memory.peers.take(batch.bytes().len()).await;
-        self.broker.storage.charge_groups(batch.bytes().len());
-        let request = ProduceRequest {
-            partition: Route::Here(self.partition.clone()),
+        let memory = self.parts.append_memory.take(batch.bytes().len()).await;
+        self.parts.storage.charge_groups(batch.bytes().len());
+        self.parts.storage.charge(batch.bytes().len());
+        let append = Append {
+            ticket: Ticket(0),
             batch,
             acks: Acks::All,
             expected_offset: Some(at),
@@ -250,13 +251,14 @@ impl Turns {
         let slot = StreamSlot { lane: 0, index: 0 };
         let route = ReplyRoute::Stream(self.appended.clone(), slot);
         self.appends += 1;
-        self.broker.append(request, route, memory);
+        self.partition
+            .append(append, ReplyTo::new(route, Some(memory)));
     }
 
     fn answer(&mut self, ticket: Ticket, answer: Result<Answer, Refusal>) {
         self.warn_if_out_of_memory(&answer);
         // Another broker may coordinate the groups by now.
-        let is_cut_off = context(&self.broker).cut_off;
+        let is_cut_off = context(&self.parts).cut_off;
         let answer = answer.and_then(|answer| match is_cut_off {
             true => Err(Refusal::NotCoordinator),
             false => Ok(answer),
@@ -289,7 +291,7 @@ impl Turns {
 
     /// If this fails, the next coordinator reads more than it has to.
     fn move_start(&self, start: Offset) {
-        let handle = self.partition.handle.clone();
+        let handle = self.partition.clone();
         tokio::spawn(async move {
             if let Err(refusal) = handle.delete_records(Some(start)).await {
                 tracing::warn!(%refusal, "cannot delete old group records");
@@ -312,13 +314,13 @@ impl Turns {
     }
 }
 
-fn context(broker: &Broker) -> TurnContext {
-    let now = broker.clock.now();
+fn context(parts: &CoordinatorParts) -> TurnContext {
+    let now = parts.clock.now();
     TurnContext {
         now,
-        storage_full: broker.storage.is_full_for_groups(),
-        wall_clock_suspect: broker.clock.is_suspect(),
-        cut_off: !broker.session.has_lease(now.monotonic_ms),
-        within_grace: broker.session.is_within_grace(now.monotonic_ms),
+        storage_full: parts.storage.is_full_for_groups(),
+        wall_clock_suspect: parts.clock.is_suspect(),
+        cut_off: !parts.session.has_lease(now.monotonic_ms),
+        within_grace: parts.session.is_within_grace(now.monotonic_ms),
     }
 }

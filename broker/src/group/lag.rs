@@ -11,16 +11,21 @@ use headwater_record::Offset;
 use tokio::time::interval;
 
 use super::backup::Backup;
+use super::coordinators::Groups;
+use super::parts::MonitorParts;
 use super::windows::{Look, Place, Windows};
-use crate::facade::Broker;
 use crate::limits::{GROUP_LOOK_INTERVAL, GROUP_SERIES_MAX, GROUPS_PER_LOOK};
 use crate::metrics::{GroupLag, GroupTopic};
 
 /// Looks until `stopped`.
-pub(crate) async fn watch(broker: Arc<Broker>, stopped: impl Future<Output = ()>) {
+pub(crate) async fn watch(
+    coordinators: Arc<Groups>,
+    parts: Arc<MonitorParts>,
+    stopped: impl Future<Output = ()>,
+) {
     let mut windows = Windows::default();
     let mut backup = Backup::default();
-    let backup_interval = broker
+    let backup_interval = parts
         .tier
         .as_ref()
         .map(|tier| tier.settings.snapshot_interval);
@@ -32,27 +37,27 @@ pub(crate) async fn watch(broker: Arc<Broker>, stopped: impl Future<Output = ()>
             _ = looks.tick() => {}
             () = &mut stopped => return,
         }
-        let groups = all(&broker).await;
-        backup.write(&broker, &groups).await;
+        let groups = all(&coordinators).await;
+        backup.write(&parts, &groups).await;
         let elsewhere = tokio::select! {
-            offsets = offsets_elsewhere(&broker, &groups) => offsets,
+            offsets = offsets_elsewhere(&parts, &groups) => offsets,
             () = &mut stopped => return,
         };
-        let looking = broker.clone();
+        let looking = parts.clone();
         // Times of records are read from the disk.
         let looked = tokio::task::spawn_blocking(move || look(&looking, &groups, &elsewhere));
         let looks = looked.await.expect("looking does not panic");
-        let now_ms = broker.clock.now().monotonic_ms;
+        let now_ms = parts.clock.now().monotonic_ms;
         if let Some(findings) = windows.look(now_ms, &looks) {
-            broker.groups.set_findings(findings);
+            coordinators.set_findings(findings);
         }
     }
 }
 
 /// Every group that is coordinated here.
-async fn all(broker: &Broker) -> Vec<GroupDescription> {
+async fn all(coordinators: &Groups) -> Vec<GroupDescription> {
     let mut groups = Vec::new();
-    for partition in broker.groups.partitions() {
+    for partition in coordinators.partitions() {
         let mut after: Option<GroupKey> = None;
         loop {
             let behind = after.clone();
@@ -62,7 +67,7 @@ async fn all(broker: &Broker) -> Vec<GroupDescription> {
                 after: behind,
                 max: GROUPS_PER_LOOK,
             };
-            let listed = broker.groups.ask_partition(PartitionIdx(partition), input);
+            let listed = coordinators.ask_partition(PartitionIdx(partition), input);
             let Ok(Answer::Groups(some)) = listed.await else {
                 break;
             };
@@ -79,19 +84,18 @@ async fn all(broker: &Broker) -> Vec<GroupDescription> {
 
 /// Log start and high watermark of the groups' partitions that have no replica here. Asks each leader once for each topic.
 async fn offsets_elsewhere(
-    broker: &Broker,
+    parts: &MonitorParts,
     groups: &[GroupDescription],
 ) -> BTreeMap<PartitionKey, Range<Offset>> {
-    let image = broker.image();
+    let image = parts.metadata.image();
     let read = groups.iter().flat_map(|group| &group.offsets);
-    let absent = read.filter(|(key, _)| !broker.holds(*key));
+    let absent = read.filter(|(key, _)| !parts.metadata.holds(*key));
     let leaders =
         absent.filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))));
     let leaders: BTreeSet<_> = leaders.collect();
     let mut offsets = BTreeMap::new();
     for (leader, id) in leaders {
-        let Some((forwarding, topic)) = broker.forwarding.as_ref().zip(image.topic_by_id(id))
-        else {
+        let Some((forwarding, topic)) = parts.forwarding.as_ref().zip(image.topic_by_id(id)) else {
             continue;
         };
         for led in forwarding
@@ -108,12 +112,12 @@ async fn offsets_elsewhere(
 
 /// How far each group is; shows it as metrics too.
 fn look(
-    broker: &Broker,
+    parts: &MonitorParts,
     groups: &[GroupDescription],
     elsewhere: &BTreeMap<PartitionKey, Range<Offset>>,
 ) -> BTreeMap<GroupKey, Look> {
-    let image = broker.image();
-    let now_ms = broker.clock.now().wall_ms;
+    let image = parts.metadata.image();
+    let now_ms = parts.clock.now().wall_ms;
     let mut lags: BTreeMap<GroupTopic, GroupLag> = BTreeMap::new();
     let mut looks = BTreeMap::new();
     for group in groups {
@@ -126,10 +130,10 @@ fn look(
         let mut places = BTreeMap::new();
         for (partition, committed) in &group.offsets {
             let topic = image.topic_by_id(TopicId(partition.topic));
-            let shown = broker
+            let shown = parts
                 .registry
                 .get(*partition)
-                .filter(|_| broker.holds(*partition))
+                .filter(|_| parts.metadata.holds(*partition))
                 .and_then(|handle| handle.published());
             let here = shown
                 .as_ref()
@@ -165,6 +169,6 @@ fn look(
         let epoch = group.summary.epoch;
         looks.insert(key.clone(), Look { epoch, places });
     }
-    broker.metrics.groups.show(groups.len(), lags);
+    parts.metrics.show(groups.len(), lags);
     looks
 }

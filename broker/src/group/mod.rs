@@ -8,12 +8,14 @@ mod backup;
 mod coordinators;
 mod driver;
 mod lag;
+mod parts;
 mod question;
 mod topics;
 mod windows;
 
 pub use attended::Attendance;
-pub(crate) use backup::{RESTORED, take_restored};
+pub(crate) use backup::RESTORED;
 pub use coordinators::Groups;
 pub(crate) use coordinators::run;
 pub(crate) use lag::watch;
+pub(crate) use parts::{CoordinatorParts, MonitorParts};

@@ -26,17 +26,16 @@ impl ClusterService for Service {
     ) -> Result<Response<v1::GetClusterResponse>, Status> {
         self.authorize_cluster(&request)?;
         let image = self.broker.image();
-        let identity = &self.broker.identity;
         let moving = image.all_partitions();
         let moving = moving.filter(|(_, partition)| !partition.moving_to.is_empty());
         let partitions: usize = image.topics().map(|topic| topic.partitions.len()).sum();
         Ok(Response::new(v1::GetClusterResponse {
-            cluster_id: identity.cluster_id.to_string(),
-            broker_id: identity.broker_id.0 as i32,
+            cluster_id: self.broker.cluster_id().to_string(),
+            broker_id: self.broker.id().0 as i32,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             metadata_revision: image.revision().0 as i64,
             feature_level: image.feature_level() as i32,
-            default_namespace: self.broker.settings.default_namespace.clone(),
+            default_namespace: self.broker.default_namespace().to_owned(),
             batch_bytes_max: MESSAGE_BYTES_MAX as i64,
             topics: image.topics().count() as i32,
             partitions: partitions as i32,
@@ -78,7 +77,7 @@ impl ClusterService for Service {
         let principal = self.principal(&request);
         let topics = request.into_inner().topics;
         check_topics(&topics)?;
-        let mut changes = self.broker.metadata.watch_topology();
+        let mut changes = self.broker.watch_topology();
         changes.mark_changed();
         let state = (self.broker.clone(), changes, self.broker.draining());
         let stream = futures::stream::unfold(state, move |(broker, mut changes, mut draining)| {
@@ -213,8 +212,8 @@ fn check_topics(topics: &[String]) -> Result<(), BrokerError> {
 }
 
 fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
-    let own = broker.identity.broker_id;
-    let space = broker.storage.space();
+    let own = broker.id();
+    let space = broker.disk_space();
     let to_wire = |registered: &headwater_core::metadata::Broker| {
         let is_own = registered.id == own;
         let leaders = image
@@ -255,7 +254,7 @@ fn metadata(
     check_topics(topics)?;
     let image = broker.image();
     let mut metadata = v1::Metadata {
-        cluster_id: broker.identity.cluster_id.to_string(),
+        cluster_id: broker.cluster_id().to_string(),
         revision: image.revision().0 as i64,
         brokers: brokers(broker, &image),
         ..Default::default()

@@ -65,7 +65,7 @@ impl ConsumerService for Service {
             .zip(names)
             .map(|(fetched, name)| {
                 if let Err(error) = &fetched.result {
-                    self.broker.metrics.observe_error(error.reason());
+                    self.broker.observe_error(error);
                 }
                 data(name, fetched)
             })

@@ -214,7 +214,7 @@ impl Reading {
     fn waits_for_leader(&self, broker: &Broker, cursor: &mut Cursor, error: &BrokerError) -> bool {
         let is_led_elsewhere =
             matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline);
-        if !is_led_elsewhere || self.principal.is_direct() || broker.forwarding.is_none() {
+        if !is_led_elsewhere || self.principal.is_direct() || !broker.can_forward() {
             return false;
         }
         if let Some(way) = broker.way_by_key(&self.principal, cursor.partition.key()) {
@@ -230,7 +230,7 @@ async fn wait(broker: Arc<Broker>, entry: FetchEntry, waiter: Arc<Waiter>, numbe
         entries: vec![Ok(entry)],
         bytes_min: 1,
         bytes_max: 1,
-        wait: broker.settings.limits.fetch_wait_max,
+        wait: broker.limits().fetch_wait_max,
         records: false,
         reader: Cutoff::default(),
     };

@@ -49,7 +49,7 @@ impl Service {
             .remote()
             .fan_out(others, timeout, request, call)
             .await;
-        let id = self.broker.identity.broker_id;
+        let id = self.broker.id();
         responses.answered.insert(0, (id, own));
         let image = self.broker.image();
         let name = |id| image.broker(id).map(|broker| broker.node_name.clone());

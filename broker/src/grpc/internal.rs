@@ -33,6 +33,7 @@ use super::status::refused;
 use crate::auth::Principal;
 use crate::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
 use crate::facade::Broker;
+use crate::findings::Findings;
 use crate::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX, INTERNAL_REQUEST_BYTES_MAX,
     INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
@@ -45,7 +46,7 @@ use crate::peer::origin::Origin;
 use crate::peer::peer_service::Peer;
 use crate::peer::quorum_service::Quorum;
 use crate::peer::replica_service::ReplicaServer;
-use crate::peer::replication::{Leaders, MoveThrottle};
+use crate::peer::replication::Leaders;
 use crate::peer::{Peers, Traffic};
 use crate::rpc::Uncopied;
 use crate::secret::Secret;
@@ -58,9 +59,17 @@ pub(crate) struct Answering {
     /// For the quorum.
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     /// For the public services.
-    pub(crate) serving: watch::Receiver<Option<Arc<Broker>>>,
+    pub(crate) serving: watch::Receiver<Option<Serving>>,
     /// Turns true when no client is served any more.
     pub(crate) unserved: watch::Receiver<bool>,
+}
+
+/// The parts of a serving broker that other brokers call.
+#[derive(Clone)]
+pub(crate) struct Serving {
+    pub(crate) broker: Arc<Broker>,
+    pub(crate) leaders: Arc<Leaders>,
+    pub(crate) findings: Findings,
 }
 
 /// Serves until `stopped`.
@@ -90,13 +99,13 @@ pub(crate) async fn serve(
     let services: OnceLock<Routes> = OnceLock::new();
     let services = Arc::new(services);
     let public = service_fn(move |request: http::Request<_>| {
-        let broker = serving.borrow().clone();
-        let origin = request.extensions().get::<Origin>().zip(broker.as_ref());
-        let checked = origin.map_or(Ok(()), |(origin, broker)| {
-            origin.check(broker.identity.cluster_id, &broker.image())
+        let serving = serving.borrow().clone();
+        let origin = request.extensions().get::<Origin>().zip(serving.as_ref());
+        let checked = origin.map_or(Ok(()), |(origin, Serving { broker, .. })| {
+            origin.check(broker.cluster_id(), &broker.image())
         });
-        let make = |broker| services.get_or_init(|| services_of(broker, unserved.clone()));
-        let services = broker.map(|broker| make(broker).clone());
+        let make = |serving| services.get_or_init(|| services_of(serving, unserved.clone()));
+        let services = serving.map(|serving| make(serving).clone());
         async move {
             match checked.and_then(|()| services.ok_or_else(not_serving)) {
                 Ok(mut services) => services.call(request).await,
@@ -159,22 +168,17 @@ async fn grow_with_cluster(places: Places, mut metadata: watch::Receiver<Option<
 }
 
 /// What a broker does once it serves.
-fn services_of(broker: Arc<Broker>, unserved: watch::Receiver<bool>) -> Routes {
-    let metadata = broker.metadata.clone();
-    let leaders = Leaders {
-        cluster: broker.identity.cluster_id,
-        image: Arc::new(move || metadata.image()),
-        registry: broker.registry.clone(),
-        memory: broker.memory.peers.clone(),
-        clock: broker.clock.clone(),
-        throttle: MoveThrottle::new(broker.settings.move_bytes_per_second),
-        unserved: unserved.clone(),
-    };
+fn services_of(serving: Serving, unserved: watch::Receiver<bool>) -> Routes {
+    let Serving {
+        broker,
+        leaders,
+        findings,
+    } = serving;
     let forwarded = ForwardServer {
         broker: broker.clone(),
         unserved,
     };
-    let findings = FindingServer(broker.findings.clone());
+    let findings = FindingServer(findings);
     let replicas = ReplicaServer(broker.clone());
     let service = Service { broker };
     let reads = Direct {
@@ -188,7 +192,7 @@ fn services_of(broker: Arc<Broker>, unserved: watch::Receiver<bool>) -> Routes {
         .add_service(ReplicaServiceServer::new(replicas))
         .add_service(MemberServiceServer::new(service.clone()))
         .add_service(Uncopied(forwarded))
-        .add_service(Uncopied(Arc::new(leaders)))
+        .add_service(Uncopied(leaders))
         .add_service(ClusterServiceServer::new(service))
 }
 

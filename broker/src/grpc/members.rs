@@ -22,7 +22,7 @@ impl MemberService for Service {
         request: Request<v1::GetMembersRequest>,
     ) -> Result<Response<v1::GetMembersResponse>, Status> {
         self.authorize_cluster(&request)?;
-        let leader = self.broker.metadata.quorum().leader;
+        let leader = self.broker.quorum().leader;
         Ok(Response::new(members(&self.broker.image(), leader)))
     }
 
@@ -44,7 +44,7 @@ impl Service {
         let command = |command| self.broker.command(principal, command);
         let operation = match change {
             Change::TakeToken(broker) => {
-                let (broker, time_ms) = (id(broker)?, self.broker.clock.now().wall_ms);
+                let (broker, time_ms) = (id(broker)?, self.broker.now().wall_ms);
                 return command(Command::TakeDisruptionToken { broker, time_ms }).await;
             }
             Change::ReturnToken(broker) => {

@@ -26,7 +26,7 @@ mod topic;
 
 use std::sync::Arc;
 
-pub(crate) use quorum_status::QuorumView;
+pub(crate) use quorum_status::{QuorumView, quorum_view};
 
 use crate::auth::Principal;
 use crate::facade::Broker;

@@ -61,7 +61,7 @@ pub(super) async fn commit(
     let bytes = offsets
         .iter()
         .map(|offset| offset.topic.len() + offset.metadata.len());
-    let _memory = broker.memory.ingest.take(bytes.sum()).await;
+    let _memory = broker.reserve_request(bytes.sum()).await;
     let mut answers = Vec::with_capacity(offsets.len());
     let (mut places, mut committed) = (Vec::new(), Vec::new());
     for offset in offsets {

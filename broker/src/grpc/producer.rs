@@ -52,7 +52,7 @@ impl ProducerService for Service {
             },
         ] = produced.as_slice()
         {
-            self.broker.metrics.observe_error(error.reason());
+            self.broker.observe_error(error);
             return Err(status::status(error));
         }
         let hide_offsets = acks == Acks::None;

@@ -31,27 +31,25 @@ pub(crate) struct VoterView {
     pub(crate) lag: Option<i64>,
 }
 
-impl Broker {
-    /// Asks all brokers, since only the leader knows the progress of the voters.
-    pub(crate) async fn quorum_view(self: &Arc<Self>) -> QuorumView {
-        let service = Service {
-            broker: self.clone(),
-        };
-        let principal = Principal::anonymous();
-        let view = service.quorum_status(&principal, REPORT_TIMEOUT).await;
-        let voter = |id: &i32| {
-            let progress = view.progress.iter().find(|it| it.broker_id == *id);
-            let voter = progress.map(|progress| VoterView {
-                silent_ms: progress.last_contact_ms,
-                lag: progress.lag_entries,
-            });
-            (BrokerId(*id as u32), voter.unwrap_or_default())
-        };
-        QuorumView {
-            leader: u32::try_from(view.leader).ok().map(BrokerId),
-            term: view.term as u64,
-            voters: view.voters.iter().map(voter).collect(),
-        }
+/// Asks all brokers, since only the leader knows the progress of the voters.
+pub(crate) async fn quorum_view(broker: &Arc<Broker>) -> QuorumView {
+    let service = Service {
+        broker: broker.clone(),
+    };
+    let principal = Principal::anonymous();
+    let view = service.quorum_status(&principal, REPORT_TIMEOUT).await;
+    let voter = |id: &i32| {
+        let progress = view.progress.iter().find(|it| it.broker_id == *id);
+        let voter = progress.map(|progress| VoterView {
+            silent_ms: progress.last_contact_ms,
+            lag: progress.lag_entries,
+        });
+        (BrokerId(*id as u32), voter.unwrap_or_default())
+    };
+    QuorumView {
+        leader: u32::try_from(view.leader).ok().map(BrokerId),
+        term: view.term as u64,
+        voters: view.voters.iter().map(voter).collect(),
     }
 }
 
@@ -80,9 +78,9 @@ impl Service {
     }
 
     fn own_quorum_view(&self) -> v1::GetQuorumResponse {
-        let quorum = self.broker.metadata.quorum();
-        let own = self.broker.identity.broker_id;
-        let now_ms = self.broker.clock.now().monotonic_ms;
+        let quorum = self.broker.quorum();
+        let own = self.broker.id();
+        let now_ms = self.broker.now().monotonic_ms;
         let ids = |brokers: BTreeSet<BrokerId>| brokers.iter().map(|id| id.0 as i32).collect();
         let to_wire = |(id, progress): (BrokerId, Progress)| v1::VoterProgress {
             broker_id: id.0 as i32,

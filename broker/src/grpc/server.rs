@@ -14,12 +14,14 @@ use tonic::transport::Server;
 use super::Service;
 use super::direct::Direct;
 use super::limit::AnswerLayer;
+use crate::config::Settings;
 use crate::contact::Contact;
 use crate::facade::Broker;
 use crate::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_CONNECTION_WINDOW_BYTES_MIN, HTTP2_FRAME_BYTES,
     HTTP2_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
 };
+use crate::metrics::Metrics;
 use crate::net::Incoming;
 
 /// Names under which `grpc.health.v1` says whether this broker serves.
@@ -37,12 +39,14 @@ const SERVING: [&str; 8] = [
 /// Serves until `stopped`, then lets calls under way end.
 pub(crate) async fn serve(
     broker: Arc<Broker>,
+    settings: Arc<Settings>,
+    metrics: Metrics,
     incoming: Incoming,
     stopped: impl Future<Output = ()>,
 ) {
-    let limits = &broker.settings.limits;
+    let limits = &settings.limits;
     // What a client may send before anybody has asked the in-flight budget.
-    let window = u32::try_from(broker.settings.memory.produce_bytes / 4).unwrap_or(u32::MAX);
+    let window = u32::try_from(settings.memory.produce_bytes / 4).unwrap_or(u32::MAX);
     let window = window.clamp(
         HTTP2_CONNECTION_WINDOW_BYTES_MIN,
         HTTP2_CONNECTION_WINDOW_BYTES,
@@ -97,9 +101,7 @@ pub(crate) async fn serve(
         .max_concurrent_streams(limits.streams_per_connection_max)
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .layer(AnswerLayer {
-            metrics: broker.metrics.clone(),
-        })
+        .layer(AnswerLayer { metrics })
         .add_service(health)
         .add_service(reflection_v1)
         .add_service(reflection_v1alpha)

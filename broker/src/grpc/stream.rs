@@ -103,7 +103,7 @@ async fn serve(
     let open = opening(&mut requests).await?;
     let mut reader = Reader {
         stream: broker.open_stream(),
-        credit_bytes: broker.settings.limits.produce_stream_credit_bytes,
+        credit_bytes: broker.limits().produce_stream_credit_bytes,
         acks: convert::acks(open.acks)?,
         compression: convert::compression(open.compression)?,
         default_topic: open.default_topic,
@@ -231,7 +231,7 @@ impl Reader {
         let place = self.places.clone().acquire_owned().await;
         let place = place.expect("the places are never closed");
         self.take_credit(slot, bytes, batch.request_seq, place)?;
-        let memory = self.broker.memory.ingest.take(bytes).await;
+        let memory = self.broker.reserve_request(bytes).await;
         let name = (std::mem::take(&mut batch.topic), batch.partition);
         let expected_offset = convert::expected_offset(batch.expected_offset);
         let prepared = match (self.partition(&name), expected_offset) {
@@ -328,7 +328,7 @@ impl Reader {
     }
 
     fn partition(&mut self, name: &(String, i32)) -> Result<Route, BrokerError> {
-        let revision = self.broker.metadata.topology();
+        let revision = self.broker.topology();
         let lane = self.lanes.get_mut(name).expect("place has made the lane");
         if let Some((cached, partition)) = &lane.partition
             && *cached == revision
@@ -459,13 +459,10 @@ impl Answers {
             .result
             .expect("only answered batches are acknowledged");
         let produced = Produced { partition, result };
-        let metrics = &self.broker.metrics;
-        metrics.observe_produce(batch.records, batch.bytes, produced.result.is_ok());
+        self.broker
+            .observe_produce(batch.records, batch.bytes, produced.result.as_ref().err());
         if let Err(error) = &produced.result {
-            if let BrokerError::Refused { refusal, .. } = error {
-                self.broker.raise_producer_limit(refusal);
-            }
-            metrics.observe_error(error.reason());
+            self.broker.observe_error(error);
         }
         let ack = Some(producer::ack(&produced, hide_offsets));
         v1::ProduceStreamAck {

@@ -71,7 +71,7 @@ impl Subscription {
             0 => HEARTBEAT_DEFAULT,
             ms => Duration::from_millis(ms as u64).max(HEARTBEAT_MIN),
         };
-        let bytes_max = broker.settings.limits.subscribe_buffer_bytes;
+        let bytes_max = broker.limits().subscribe_buffer_bytes;
         let asked = convert::size("max_bytes", request.max_bytes, ANSWER_BYTES)?;
         let records = fetched::encoding(request.encoding)?;
         let records_left = match request.max_records {
@@ -82,7 +82,7 @@ impl Subscription {
                 return Err(BrokerError::invalid("max_records", message));
             }
         };
-        let topology = broker.metadata.watch_topology();
+        let topology = broker.watch_topology();
         let mut topics = Vec::new();
         let mut questions = Vec::new();
         for subscription in request.subscriptions {
@@ -228,7 +228,7 @@ impl Subscription {
     /// A partition that cannot be read ends the stream; the status says which and why.
     fn fail(&mut self, error: BrokerError) -> Result<v1::SubscribeResponse, BrokerError> {
         self.ended = true;
-        self.broker.metrics.observe_error(error.reason());
+        self.broker.observe_error(&error);
         Err(error)
     }
 

@@ -85,11 +85,7 @@ impl TierService for Service {
             }
             let last = match check.await {
                 Ok(Ok(verified)) => {
-                    service
-                        .broker
-                        .remote()
-                        .resolve_everywhere(&service.broker.findings, &verified.intact)
-                        .await;
+                    service.broker.resolve_lost_objects(&verified.intact).await;
                     Ok(response(answer.summary(&verified)))
                 }
                 Ok(Err(error)) => Err(Status::from(error)),

@@ -44,7 +44,7 @@ impl Service {
             call,
         );
         let (own, mut responses) = tokio::join!(own, others);
-        let id = self.broker.identity.broker_id;
+        let id = self.broker.id();
         responses.answered.insert(0, (id, own?));
         let (mut tier, mut reported) = (None, HashMap::new());
         for (broker, response) in responses.answered {
@@ -102,7 +102,7 @@ impl Service {
             (_, true, _) => Some("another process has taken the objects over".to_owned()),
             (_, _, unusable) => unusable.clone(),
         };
-        let own = self.broker.identity.broker_id;
+        let own = self.broker.id();
         let stopped = stopped.map(|why| format!("broker {own} uploads nothing: {why}"));
         let (last_error, last_error_time_ms) = facts.last_error.unzip();
         // The uploader's own count lags, and stands still once uploads have stopped.

@@ -27,7 +27,7 @@ impl Service {
         timeout: Duration,
         partitions: &mut [v1::Partition],
     ) -> Vec<v1::UnansweredBroker> {
-        let own = Some(self.broker.identity.broker_id);
+        let own = Some(self.broker.id());
         let leaders = topic.partitions.iter().map(|partition| partition.leader);
         let others: BTreeSet<_> = leaders.filter(|leader| *leader != own).flatten().collect();
         let request = v1::ListPartitionsRequest {

@@ -62,10 +62,9 @@ fn allowed(
             administer | CREATE | ALTER | ALTER_CONFIGS,
         ),
     ];
-    let authorizer = &caller.broker.authorizer;
     let allowed = operations
         .into_iter()
-        .filter(|(action, _)| authorizer.allows(&caller.principal, *action, resource));
+        .filter(|(action, _)| caller.broker.allows(&caller.principal, *action, resource));
     allowed.map(|(_, bits)| bits).sum()
 }
 

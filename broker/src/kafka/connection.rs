@@ -22,6 +22,7 @@ use super::address::Address;
 use super::answer::{Answer, Pending, Reply};
 use super::{Caller, produce, request};
 use crate::auth::Principal;
+use crate::config::Settings;
 use crate::contact::Contact;
 use crate::facade::Broker;
 use crate::limits::{
@@ -66,16 +67,20 @@ impl AsRef<[u8]> for LargeFrame {
 }
 
 /// Serves one client until it goes, or breaks the protocol.
-pub(super) async fn serve(broker: Arc<Broker>, mut connection: Connection) {
+pub(super) async fn serve(
+    broker: Arc<Broker>,
+    settings: Arc<Settings>,
+    mut connection: Connection,
+) {
     let Ok(dialled) = connection.dialled() else {
         return;
     };
     let client = connection.address();
     let cutoff = connection.cutoff.clone();
     let image = broker.image();
-    let own = image.broker(broker.identity.broker_id);
+    let own = image.broker(broker.id());
     let registered = own.and_then(|own| own.addresses.get(KAFKA_LISTENER));
-    let listen = &broker.settings.listen;
+    let listen = &settings.listen;
     let is_door = Address::is_door(listen, dialled, registered.map(String::as_str));
     let caller = Caller {
         address: Address::for_client(listen, dialled),
@@ -86,6 +91,7 @@ pub(super) async fn serve(broker: Arc<Broker>, mut connection: Connection) {
         pipelines: Arc::default(),
         fetched: Notify::new(),
         broker,
+        settings,
     };
     let (read, write) = connection.split();
     let (answers, waiting) = mpsc::channel(KAFKA_ANSWERS_WAITING_MAX);
@@ -141,7 +147,7 @@ async fn receive(
                 }
                 let memory = match memory {
                     Some(memory) => memory,
-                    None => caller.broker.memory.ingest.take(frame_bytes).await,
+                    None => caller.broker.reserve_request(frame_bytes).await,
                 };
                 Box::pin(produce::append(caller, header.version, request, memory).await)
             }
@@ -180,10 +186,7 @@ async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<F
         Ok(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
         Ok(done) => done?,
     };
-    let bytes = frame_bytes(
-        head,
-        caller.broker.settings.memory.kafka_produce_bytes_max(),
-    )?;
+    let bytes = frame_bytes(head, caller.settings.memory.kafka_produce_bytes_max())?;
     let mut frame = BytesMut::with_capacity(bytes.min(KAFKA_FREE_BYTES));
     frame.extend_from_slice(&head[size_of::<i32>()..]);
     fill(
@@ -196,7 +199,7 @@ async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<F
     let memory = match bytes > KAFKA_FREE_BYTES {
         false => None,
         true => {
-            let mut memory = caller.broker.memory.ingest.take(bytes).await;
+            let mut memory = caller.broker.reserve_request(bytes).await;
             frame.reserve(bytes - frame.len());
             fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
             if bytes > REQUEST_BYTES_MAX {

@@ -8,7 +8,7 @@ use headwater_record::{Compression, RecordError};
 use super::Caller;
 use crate::auth::ResourceKind;
 use crate::error::BrokerError;
-use crate::metrics::Metrics;
+use crate::facade::Broker;
 
 /// The code that stands for an error.
 pub(super) fn code(error: &BrokerError) -> ErrorCode {
@@ -174,14 +174,14 @@ pub(super) fn told_or_unknown(caller: &Caller, error: &BrokerError) -> Failure {
 
 /// Code and message of an error, which the metrics count.
 pub(super) fn told(caller: &Caller, error: &BrokerError) -> (i16, Option<Str>) {
-    counted(&caller.broker.metrics, error)
+    counted(&caller.broker, error)
 }
 
 /// The code of an error in a request that Kafka gives to a coordinator: about a group, or for a producer id. Clients retry
 /// these after the coordinator's own codes only; Java's consumer throws at any other.
 pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
-    caller.broker.metrics.observe_error(error.reason());
+    caller.broker.observe_error(error);
     match code(error) {
         Code::InvalidTopicException => Code::UnknownTopicOrPartition.into(),
         Code::NotEnoughReplicas
@@ -194,7 +194,7 @@ pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
 }
 
 /// The same as [`told`] for what has outlived its caller.
-pub(super) fn counted(metrics: &Metrics, error: &BrokerError) -> (i16, Option<Str>) {
-    metrics.observe_error(error.reason());
+pub(super) fn counted(broker: &Broker, error: &BrokerError) -> (i16, Option<Str>) {
+    broker.observe_error(error);
     (code(error).into(), Some(error.message().into()))
 }

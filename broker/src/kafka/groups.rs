@@ -54,7 +54,7 @@ fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCod
     let image = broker.image();
     let id = match group.filter(|_| image.groups_topic().is_some()) {
         Some(group) => broker.coordinator_of(&group),
-        None => Some(broker.identity.broker_id),
+        None => Some(broker.id()),
     };
     let found = id.and_then(|id| Some((id.0 as i32, caller.address_of(&image, id)?)));
     found.ok_or((
@@ -153,7 +153,7 @@ fn protocol_type(group: &GroupSummary) -> &str {
 
 /// The groups of the default namespace.
 pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGroupsResponse {
-    let namespace = Some(caller.broker.settings.default_namespace.as_str());
+    let namespace = Some(caller.settings.default_namespace.as_str());
     let groups = caller
         .broker
         .list_groups(&caller.principal, namespace, None, usize::MAX)

@@ -27,7 +27,7 @@ impl LeaderHints {
         index: i32,
     ) -> Option<()> {
         let partition = topic.partitions.get(usize::try_from(index).ok()?)?;
-        let own = caller.broker.identity.broker_id;
+        let own = caller.broker.id();
         let leader = partition
             .leader
             .filter(|id| *id != own && !caller.sees_one())?;

@@ -42,7 +42,7 @@ impl Caller {
     pub(super) fn node_id(&self) -> i32 {
         match self.sees_one() {
             true => DOOR,
-            false => self.broker.identity.broker_id.0 as i32,
+            false => self.broker.id().0 as i32,
         }
     }
 
@@ -59,7 +59,7 @@ impl Caller {
 
     /// Where the client reaches a broker: this one as it did just now, others as they have registered.
     pub(super) fn address_of(&self, image: &Image, id: BrokerId) -> Option<Address> {
-        match id == self.broker.identity.broker_id {
+        match id == self.broker.id() {
             true => Some(self.address.clone()),
             false => Address::read(image.broker(id)?.addresses.get(KAFKA_LISTENER)?),
         }
@@ -77,7 +77,7 @@ impl Caller {
             return vec![entry(DOOR, self.address.clone())];
         }
         let image = self.broker.image();
-        let own = self.broker.identity.broker_id;
+        let own = self.broker.id();
         let all = image.brokers().filter_map(|broker| {
             Some(DescribeClusterBroker {
                 rack: (!broker.rack.is_empty()).then(|| broker.rack.clone().into()),
@@ -91,9 +91,7 @@ impl Caller {
 
     /// The cluster's UUID as Kafka writes one: 22 characters of Base64.
     fn cluster_id(&self) -> Str {
-        URL_SAFE_NO_PAD
-            .encode(self.broker.identity.cluster_id.0)
-            .into()
+        URL_SAFE_NO_PAD.encode(self.broker.cluster_id().0).into()
     }
 }
 
@@ -196,7 +194,7 @@ async fn by_name(caller: &Caller, name: Str, wants_creation: bool) -> MetadataRe
     let topic = match names::topic(caller, &image, Action::Describe, &name) {
         Ok(topic) => Ok(topic.clone()),
         Err(error @ BrokerError::TopicNotFound { .. }) if wants_creation && !is_reserved => {
-            if broker.settings.topics.auto_create {
+            if caller.settings.topics.auto_create {
                 created(caller, &name).await
             } else {
                 if let Ok(missing) = names::meant(caller, &image, &name) {

@@ -45,12 +45,14 @@ use tokio::task::JoinSet;
 use self::address::Address;
 use self::pipeline::Pipelines;
 use crate::auth::Principal;
+use crate::config::Settings;
 use crate::facade::Broker;
 use crate::net::{Cutoff, Incoming};
 
 /// Who asks, and where they are told to connect.
 struct Caller {
     broker: Arc<Broker>,
+    settings: Arc<Settings>,
     principal: Principal,
     address: Address,
     /// That is the whole cluster to them: this broker hands on what others lead.
@@ -79,8 +81,8 @@ fn repeated<K: Ord + Clone>(keys: impl Iterator<Item = K>) -> BTreeSet<K> {
 }
 
 /// Serves until the broker is about to stop, then lets requests under way end.
-pub(crate) async fn serve(broker: Arc<Broker>, mut incoming: Incoming) {
-    if broker.settings.listen.kafka_advertised.is_none() {
+pub(crate) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, mut incoming: Incoming) {
+    if settings.listen.kafka_advertised.is_none() {
         tracing::info!(
             "Kafka clients are told this broker's own port; behind a mapped port or a load balancer, set listen.kafka_advertised"
         );
@@ -90,7 +92,7 @@ pub(crate) async fn serve(broker: Arc<Broker>, mut incoming: Incoming) {
     loop {
         tokio::select! {
             Some(Ok(connection)) = incoming.next() => {
-                connections.spawn(connection::serve(broker.clone(), connection));
+                connections.spawn(connection::serve(broker.clone(), settings.clone(), connection));
             }
             Some(_) = connections.join_next() => {}
             _ = draining.wait_for(|draining| *draining) => break,

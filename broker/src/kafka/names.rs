@@ -29,7 +29,7 @@ pub(super) fn is_internal(name: &str) -> bool {
 
 /// The name that a Kafka client knows a topic by.
 pub(super) fn shown(caller: &Caller, topic: &TopicName) -> String {
-    match topic.namespace() == caller.broker.settings.default_namespace {
+    match topic.namespace() == caller.settings.default_namespace {
         true => topic.name().to_owned(),
         false => format!("{}.{}", topic.namespace(), topic.name()),
     }
@@ -37,7 +37,7 @@ pub(super) fn shown(caller: &Caller, topic: &TopicName) -> String {
 
 /// The topic that is meant. What does not exist would be in the default namespace.
 pub(super) fn meant(caller: &Caller, image: &Image, name: &str) -> Result<TopicName, BrokerError> {
-    let default = &caller.broker.settings.default_namespace;
+    let default = &caller.settings.default_namespace;
     let parse = |namespace: &str, name: &str| {
         let parsed = TopicName::parse(&format!("{namespace}/{name}"), default);
         parsed.map_err(|source| BrokerError::Name {

@@ -191,11 +191,12 @@ async fn end(
     };
     let outcome = appending.outcome.await;
     let outcome = outcome.unwrap_or(Err(Refusal::OutcomeUnknown));
-    let metrics = &broker.metrics;
-    metrics.observe_produce(appending.records, appending.bytes, outcome.is_ok());
-    if let Err(refusal) = &outcome {
-        broker.raise_producer_limit(refusal);
-    }
+    let outcome = outcome.map_err(|refusal| BrokerError::Refused {
+        topic: appending.partition.topic().to_string(),
+        partition: appending.partition.key().index,
+        refusal,
+    });
+    broker.observe_produce(appending.records, appending.bytes, outcome.as_ref().err());
     match outcome {
         Ok(Outcome::Appended { appended, .. }) => PartitionProduceResponse {
             index,
@@ -207,14 +208,7 @@ async fn end(
             ..Default::default()
         },
         Ok(Outcome::StartMoved(_)) => unreachable!("an append moves no log start"),
-        Err(refusal) => refused(super::error::counted(
-            metrics,
-            &BrokerError::Refused {
-                topic: appending.partition.topic().to_string(),
-                partition: appending.partition.key().index,
-                refusal,
-            },
-        )),
+        Err(error) => refused(super::error::counted(broker, &error)),
     }
 }
 

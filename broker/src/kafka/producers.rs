@@ -56,7 +56,7 @@ pub(super) async fn describe(
 async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProducer>, Failure> {
     let broker = &caller.broker;
     let leader = broker.image().partition(key).and_then(|it| it.leader);
-    let remote = leader.filter(|id| caller.sees_one() && *id != broker.identity.broker_id);
+    let remote = leader.filter(|id| caller.sees_one() && *id != broker.id());
     let producers = match remote {
         Some(leader) => broker.remote().remote_producers(leader, key).await,
         None => broker.active_producers(key).await,

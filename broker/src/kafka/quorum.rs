@@ -12,7 +12,7 @@ use super::address::Address;
 use super::error::told;
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
-use crate::grpc::QuorumView;
+use crate::grpc::{QuorumView, quorum_view};
 use crate::net::INTERNAL_LISTENER;
 
 /// Kafka sends an empty message here, not null.
@@ -37,7 +37,7 @@ pub(super) async fn describe(
         response.topics = request.topics.into_iter().map(unknown).collect();
         return response;
     }
-    let view = broker.quorum_view().await;
+    let view = quorum_view(broker).await;
     let image = broker.image();
     response.topics.push(TopicData {
         topic_name: names::METADATA_TOPIC.into(),
@@ -75,11 +75,11 @@ fn described(caller: &Caller, image: &Image, view: &QuorumView) -> PartitionData
         };
     };
     // A broker that is alone counts no entries, only revisions.
-    let high_watermark = match caller.broker.metadata.quorum().applied {
+    let high_watermark = match caller.broker.quorum().applied {
         0 => image.revision().0,
         applied => applied,
     } as i64;
-    let wall_ms = caller.broker.clock.now().wall_ms;
+    let wall_ms = caller.broker.now().wall_ms;
     let state = |id: BrokerId| {
         let voter = view.voters.get(&id);
         let lag = voter.and_then(|voter| voter.lag);

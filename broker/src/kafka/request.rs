@@ -13,7 +13,7 @@ use super::{
 pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Request) -> Answer {
     if changes_metadata(&request) {
         // Kafka's controller handles these, so they see every earlier change, whichever broker made it.
-        caller.broker.metadata.catch_up().await;
+        caller.broker.catch_up().await;
     }
     let response = match request {
         Request::Fetch(request) => return fetch::fetch(caller, request).await,

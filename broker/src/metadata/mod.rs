@@ -5,7 +5,9 @@
 mod changes;
 mod driver;
 mod failure;
+pub mod in_sync;
 mod link;
+pub mod log_ends;
 mod member;
 mod reconcile;
 mod underway;
@@ -25,7 +27,7 @@ use headwater_core::metadata::{
 };
 use headwater_core::names::ProducerName;
 use headwater_core::quorum::{Input, Message, Position, Quorum, Status, Voters};
-use headwater_log::Disk;
+use headwater_log::{Disk, PartitionKey};
 pub use reconcile::Reconciler;
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
@@ -284,6 +286,21 @@ impl MetadataHandle {
         self.topology.clone()
     }
 
+    /// Whether this broker is one of the partition's replicas. A removed replica stays open for a while, and is stale.
+    pub fn holds(&self, key: PartitionKey) -> bool {
+        let (image, own) = (self.image(), self.own);
+        image
+            .partition(key)
+            .is_some_and(|it| it.replicas.contains(&own))
+    }
+
+    /// What to say of this broker if the cluster goes on without it for good.
+    pub fn retired(&self) -> Option<String> {
+        let own = self.own;
+        let is_retired = self.image().broker(own).is_none();
+        is_retired.then(|| format!("broker {own} was decommissioned"))
+    }
+
     /// Proposes a command. It is durable, and in the image, when this returns.
     pub async fn propose<C: Answered>(&self, command: C) -> Result<C::Answer, BrokerError> {
         let answer = send(&self.proposals, command.into()).await;
@@ -303,6 +320,15 @@ impl MetadataHandle {
             BrokerError::CommandUnknown => BrokerError::NoQuorum,
             error => error,
         })
+    }
+
+    /// Raises the cluster's feature level to at least `level`, which rules out a return to an older version.
+    pub async fn raise_feature_level(&self, level: u32) -> Result<(), BrokerError> {
+        if level > self.image().feature_level() {
+            self.propose_repeatable(Command::RaiseFeatureLevel { level })
+                .await?;
+        }
+        Ok(())
     }
 
     /// Waits until the image has every change that was committed before this call. Without a quorum it stays as it is.

@@ -26,7 +26,7 @@ use super::round::{Round, RoundDone};
 use super::shown::{Published, Shown};
 use super::syncer::{self, ShardEnv, SyncerMailbox};
 use crate::limits::{SHARD_MESSAGES_PER_TURN_MAX, SHARD_TICK};
-use crate::storage::FailsOnPanic;
+use crate::storage::{FailsOnPanic, Storage};
 
 /// Starts the thread.
 pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> {
@@ -103,6 +103,11 @@ struct Shard {
     followers_ticked_ms: u64,
     /// Those who wait until nothing holds the files of partitions that were closed.
     closing: Vec<oneshot::Sender<()>>,
+}
+
+/// Sends the shard [`Message::StorageFailed`] when the data directory fails.
+pub fn notify_on_failure(storage: &Storage, shard: ShardMailbox) {
+    storage.on_failure(move || shard.send(Message::StorageFailed));
 }
 
 impl Shard {

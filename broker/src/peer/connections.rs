@@ -18,6 +18,7 @@ use tonic::{Request, Status};
 use crate::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX,
     PEER_CONNECT_TIMEOUT, PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
+    REPLICATION_WINDOW_BYTES_MIN,
 };
 use crate::net::INTERNAL_LISTENER;
 use crate::secret::Secret;
@@ -63,6 +64,8 @@ impl Traffic {
 /// The way to the cluster's other brokers.
 pub struct Peers {
     secret: Arc<Secret>,
+    /// The sum of the receive windows for fetch responses from all leaders.
+    follower_windows_bytes: u64,
     channels: Mutex<HashMap<(String, Traffic), PeerChannel>>,
     cluster: Arc<OnceLock<ClusterId>>,
     /// Where brokers say that they are: newer than the metadata, which some do not have yet.
@@ -86,9 +89,10 @@ fn registration(image: &Image, broker: BrokerId) -> Option<(BrokerEpoch, String)
 
 impl Peers {
     /// No connection yet.
-    pub(crate) fn new(secret: Arc<Secret>) -> Peers {
+    pub(crate) fn new(secret: Arc<Secret>, follower_windows_bytes: u64) -> Peers {
         Peers {
             secret,
+            follower_windows_bytes,
             cluster: Arc::default(),
             channels: Mutex::default(),
             told: Mutex::default(),
@@ -113,7 +117,14 @@ impl Peers {
             Some(address) => address,
             None => image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?,
         };
-        self.connect(address, traffic.in_cluster(image))
+        let traffic = traffic.in_cluster(image);
+        let window_bytes = match traffic {
+            Traffic::Replication => {
+                follower_window_bytes(self.follower_windows_bytes, image.brokers().count())
+            }
+            _ => HTTP2_STREAM_WINDOW_BYTES,
+        };
+        self.connect(address, traffic, window_bytes)
     }
 
     /// This broker's cluster; `None` until it has formed or joined one.
@@ -155,38 +166,48 @@ impl Peers {
 
     /// The connection to `host:port`; `None` if that is no address.
     pub fn at(&self, address: &str) -> Option<PeerChannel> {
-        self.connect(address, Traffic::Quorum)
+        self.connect(address, Traffic::Quorum, HTTP2_STREAM_WINDOW_BYTES)
     }
 
-    fn connect(&self, address: &str, traffic: Traffic) -> Option<PeerChannel> {
+    fn connect(&self, address: &str, traffic: Traffic, window_bytes: u32) -> Option<PeerChannel> {
         let key = (address.to_owned(), traffic);
         let mut channels = self.channels.lock();
         if let Some(channel) = channels.get(&key) {
             return Some(channel.clone());
         }
-        let channel = self.open(address)?;
+        let channel = self.open(address, window_bytes)?;
         channels.insert(key, channel.clone());
         Some(channel)
     }
 
     /// A connection for one caller alone, so that a stalled probe blocks no other traffic.
     pub(crate) fn connect_anew(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
-        self.open(image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?)
+        let address = image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?;
+        self.open(address, HTTP2_STREAM_WINDOW_BYTES)
     }
 
-    fn open(&self, address: &str) -> Option<PeerChannel> {
+    fn open(&self, address: &str, window_bytes: u32) -> Option<PeerChannel> {
         let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
         let channel = endpoint
             .connect_timeout(PEER_CONNECT_TIMEOUT)
             .tcp_nodelay(true)
             .http2_keep_alive_interval(PEER_KEEPALIVE_INTERVAL)
             .keep_alive_timeout(PEER_KEEPALIVE_TIMEOUT)
-            .initial_stream_window_size(HTTP2_STREAM_WINDOW_BYTES)
+            .initial_stream_window_size(window_bytes)
             .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
             .connect_lazy();
         let show = ShowSecret(self.secret.clone(), self.cluster.clone());
         Some(InterceptedService::new(channel, show))
     }
+}
+
+/// One leader's part of `total_bytes`. A window is fixed when its connection opens, so a cluster that is still forming counts
+/// as three brokers.
+fn follower_window_bytes(total_bytes: u64, brokers: usize) -> u32 {
+    let leaders = brokers.max(3) as u64 - 1;
+    u32::try_from(total_bytes / leaders)
+        .unwrap_or(u32::MAX)
+        .clamp(REPLICATION_WINDOW_BYTES_MIN, HTTP2_STREAM_WINDOW_BYTES)
 }
 
 /// Adds the cluster's secret and id to each call.
@@ -205,5 +226,17 @@ impl Interceptor for ShowSecret {
             metadata.insert(CLUSTER_HEADER, cluster);
         }
         Ok(request)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_leaders_share_the_memory_for_windows() {
+        let windows = [2, 3, 9, 100].map(|brokers| follower_window_bytes(8 << 20, brokers));
+        assert_eq!(windows, [4 << 20, 4 << 20, 1 << 20, 128 << 10]);
+        assert_eq!(follower_window_bytes(1 << 40, 3), 8 << 20);
     }
 }

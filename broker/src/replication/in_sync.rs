@@ -2,7 +2,6 @@
 //! under way: when many followers come back at once, that is a handful of commands.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
 use headwater_core::limits::IN_SYNC_CHANGES_PER_COMMAND_MAX;
@@ -11,8 +10,6 @@ use headwater_core::replica::ProposedInSync;
 use headwater_log::PartitionKey;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
-
-use crate::metadata::MetadataHandle;
 
 /// What leaders of this broker have asked for and nobody has proposed yet.
 #[derive(Default)]
@@ -26,21 +23,6 @@ impl InSyncProposals {
     pub fn propose(&self, key: PartitionKey, proposed: ProposedInSync) {
         self.waiting.lock().insert(key, proposed);
         self.news.notify_one();
-    }
-
-    /// Proposes what leaders ask for, for as long as it is polled. They ask again for what was not decided.
-    pub async fn run(self: Arc<Self>, own: BrokerId, metadata: MetadataHandle) {
-        loop {
-            let change = self.next(own).await;
-            match metadata.propose(change).await {
-                Ok(judged) => {
-                    for (key, refused) in judged.refused {
-                        tracing::debug!(?key, %refused, "an in-sync set stays as it is");
-                    }
-                }
-                Err(error) => tracing::warn!(%error, "in-sync sets could not be changed"),
-            }
-        }
     }
 
     /// Waits for something to propose.

@@ -2,27 +2,35 @@
 //! otherwise serve clients as a second cluster.
 
 use futures::future::join_all;
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::peer_service_client::PeerServiceClient;
 
-use crate::facade::Broker;
 use crate::limits::{RETIREMENT_CHECK_INTERVAL, RETIREMENT_CHECK_TIMEOUT};
+use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
+use crate::storage::Storage;
 
 /// Polls fenced brokers, because the survivor of a recovery is silent in the old quorum.
-pub(super) async fn stop_if_abandoned(broker: &Broker, peers: &Peers) {
-    let own = broker.identity.broker_id;
+pub(super) async fn stop_if_abandoned(
+    cluster: ClusterId,
+    metadata: &MetadataHandle,
+    storage: &Storage,
+    peers: &Peers,
+) {
+    let own = metadata.own();
     loop {
-        let image = broker.image();
+        let image = metadata.image();
         let fenced = image.brokers().filter(|it| it.fenced && it.id != own);
-        let checks: Vec<_> = fenced.map(|it| is_retired(broker, peers, it.id)).collect();
+        let checks: Vec<_> = fenced
+            .map(|it| is_retired(cluster, metadata, peers, it.id))
+            .collect();
         drop(image);
         let is_retired = join_all(checks).await.contains(&Some(true));
         // After a decommission this broker's own metadata has the retirement too, at most an interval later.
         tokio::time::sleep(RETIREMENT_CHECK_INTERVAL).await;
-        if is_retired && !broker.image().is_retired(own) {
-            return broker.storage.give_up(
+        if is_retired && !metadata.image().is_retired(own) {
+            return storage.give_up(
                 "another broker reports that the cluster has retired this one, as `headwater quorum recover` does; \
                  keep this data directory for rescue, and join with an empty one",
             );
@@ -30,11 +38,16 @@ pub(super) async fn stop_if_abandoned(broker: &Broker, peers: &Peers) {
     }
 }
 
-async fn is_retired(broker: &Broker, peers: &Peers, witness: BrokerId) -> Option<bool> {
-    let mut client = PeerServiceClient::new(peers.to(&broker.image(), witness)?);
+async fn is_retired(
+    cluster: ClusterId,
+    metadata: &MetadataHandle,
+    peers: &Peers,
+    witness: BrokerId,
+) -> Option<bool> {
+    let mut client = PeerServiceClient::new(peers.to(&metadata.image(), witness)?);
     let call = client.check_retired(v1::CheckRetiredRequest {
-        cluster_id: broker.identity.cluster_id.to_string(),
-        broker_id: broker.identity.broker_id.0 as i32,
+        cluster_id: cluster.to_string(),
+        broker_id: metadata.own().0 as i32,
     });
     let response = tokio::time::timeout(RETIREMENT_CHECK_TIMEOUT, call).await;
     Some(response.ok()?.ok()?.into_inner().retired)

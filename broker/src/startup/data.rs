@@ -34,6 +34,7 @@ use crate::metrics::Metrics;
 use crate::partition::registry::Registry;
 use crate::partition::shard;
 use crate::partition::syncer::ShardEnv;
+use crate::peer::Images;
 use crate::replication::{Fetches, InSyncProposals};
 use crate::session::Session;
 use crate::storage::Storage;
@@ -50,6 +51,13 @@ pub(super) struct Data {
     pub(super) replication: Replication,
     pub(super) findings: Findings,
     pub(super) disk: Arc<dyn Disk>,
+}
+
+impl Data {
+    pub(super) fn images(&self) -> Images {
+        let metadata = self.metadata.clone();
+        Arc::new(move || metadata.image())
+    }
 }
 
 /// What replicas here ask of other brokers and of the metadata.
@@ -256,7 +264,9 @@ fn open_all(
     let shards = (0..settings.storage.shards)
         .map(|index| shard::start(index, env.clone()))
         .collect::<io::Result<Vec<_>>>()?;
-    storage.set_shards(shards.clone());
+    for mailbox in &shards {
+        shard::notify_on_failure(&storage, mailbox.clone());
+    }
     let registry = Arc::new(Registry::new(shards, marks.clone()));
     let mut reconciler = Reconciler {
         own: broker_id,

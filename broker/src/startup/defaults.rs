@@ -1,7 +1,7 @@
 //! The cluster's topic defaults. They change only when a broker starts and every broker is configured with the same new
 //! values, so one wrong configuration cannot shorten the retention of all topics.
 
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{
     Command, Duty, EncodedCommand, GROUPS_LEVEL, MetadataError, TopicDefaults,
 };
@@ -11,8 +11,8 @@ use headwater_proto::internal::v1::peer_service_client::PeerServiceClient;
 use super::form::Metadata;
 use crate::config::Settings;
 use crate::error::BrokerError;
-use crate::facade::Broker;
 use crate::limits::{JOIN_RETRY, JOIN_TIMEOUT};
+use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
 
 /// Sets the defaults of a single broker, before retention first runs. Below feature level 3 the metadata keeps none.
@@ -38,26 +38,31 @@ fn is_refusal(error: &anyhow::Error) -> bool {
 
 /// Sets the defaults of several brokers if all of them have this broker's settings. Waits for unreachable brokers. Ends at
 /// the first one that differs, because that broker repeats the comparison when it restarts.
-pub(super) async fn set_if_unanimous(broker: &Broker, peers: &Peers) {
-    let own = broker.settings.topics.for_cluster();
-    let image = broker.image();
+pub(super) async fn set_if_unanimous(
+    settings: &Settings,
+    cluster: ClusterId,
+    metadata: &MetadataHandle,
+    peers: &Peers,
+) {
+    let own = settings.topics.for_cluster();
+    let image = metadata.image();
     // A broker that is being replaced never responds again.
     let others: Vec<BrokerId> = image
         .brokers()
         .filter(|other| !(other.fenced && other.duty == Duty::Leaving))
         .map(|other| other.id)
-        .filter(|id| *id != broker.identity.broker_id)
+        .filter(|id| *id != metadata.own())
         .collect();
     if image.brokers().count() == 1 {
         return;
     }
     drop(image);
-    while broker.image().topic_defaults() != Some(&own) {
-        match is_unanimous(broker, peers, &others, &own).await {
+    while metadata.image().topic_defaults() != Some(&own) {
+        match is_unanimous(cluster, metadata, peers, &others, &own).await {
             Some(false) => return,
             Some(true) => {
                 let command = Command::SetTopicDefaults(own.clone());
-                match broker.metadata.propose(command).await {
+                match metadata.propose(command).await {
                     Ok(_) => return tracing::info!("the cluster's topic defaults have changed"),
                     Err(BrokerError::Metadata(error)) => {
                         return tracing::warn!(%error, "the topic defaults stay unchanged");
@@ -73,23 +78,31 @@ pub(super) async fn set_if_unanimous(broker: &Broker, peers: &Peers) {
 
 /// `None` if a broker did not respond.
 async fn is_unanimous(
-    broker: &Broker,
+    cluster: ClusterId,
+    metadata: &MetadataHandle,
     peers: &Peers,
     others: &[BrokerId],
     own: &TopicDefaults,
 ) -> Option<bool> {
     for &other in others {
-        if broker.image().is_retired(other) || configured(broker, peers, other).await? != *own {
+        if metadata.image().is_retired(other)
+            || configured(cluster, metadata, peers, other).await? != *own
+        {
             return Some(false);
         }
     }
     Some(true)
 }
 
-async fn configured(broker: &Broker, peers: &Peers, other: BrokerId) -> Option<TopicDefaults> {
-    let mut client = PeerServiceClient::new(peers.to(&broker.image(), other)?);
+async fn configured(
+    cluster: ClusterId,
+    metadata: &MetadataHandle,
+    peers: &Peers,
+    other: BrokerId,
+) -> Option<TopicDefaults> {
+    let mut client = PeerServiceClient::new(peers.to(&metadata.image(), other)?);
     let call = client.get_topic_defaults(v1::GetTopicDefaultsRequest {
-        cluster_id: broker.identity.cluster_id.to_string(),
+        cluster_id: cluster.to_string(),
         broker_id: other.0 as i32,
     });
     let response = tokio::time::timeout(JOIN_TIMEOUT, call).await.ok()?.ok()?;

@@ -3,31 +3,57 @@
 use std::sync::Arc;
 
 use futures::future::join_all;
+use headwater_core::ids::ClusterId;
 use headwater_core::metadata::Command;
 use headwater_core::monitor::{Monitor, Observation};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use crate::facade::Broker;
+use crate::clock::Clock;
 use crate::limits::{MONITOR_INTERVAL, PROBE_TIMEOUT};
+use crate::metadata::MetadataHandle;
 use crate::partition::message::Message;
+use crate::partition::registry::Registry;
 use crate::peer::Peers;
 use crate::peer::replication::probe;
+use crate::session::Session;
+use crate::storage::Storage;
+
+pub(super) struct MonitorParts {
+    pub(super) cluster: ClusterId,
+    pub(super) reclaim_leadership: bool,
+    pub(super) metadata: MetadataHandle,
+    pub(super) registry: Arc<Registry>,
+    pub(super) storage: Arc<Storage>,
+    pub(super) session: Session,
+    pub(super) clock: Clock,
+    pub(super) peers: Arc<Peers>,
+}
 
 /// Runs for as long as it is polled.
-pub(super) async fn run(broker: Arc<Broker>, peers: Arc<Peers>) {
-    let registered = broker.image();
-    let Some(own) = registered.broker(broker.identity.broker_id) else {
+pub(super) async fn run(parts: MonitorParts) {
+    let MonitorParts {
+        cluster,
+        reclaim_leadership,
+        metadata,
+        registry,
+        storage,
+        session,
+        clock,
+        peers,
+    } = parts;
+    let registered = metadata.image();
+    let Some(own) = registered.broker(metadata.own()) else {
         return std::future::pending().await;
     };
     let own = own.peer();
     drop(registered);
-    let mut monitor = Monitor::new(own, broker.settings.reclaim_leadership);
+    let mut monitor = Monitor::new(own, reclaim_leadership);
     let mut disk_probe: Option<(Instant, JoinHandle<()>)> = None;
     loop {
         sleep(MONITOR_INTERVAL).await;
-        let image = broker.image();
+        let image = metadata.image();
         if image
             .brokers()
             .all(|it| it.id == own.broker && it.impairment.is_none())
@@ -36,36 +62,36 @@ pub(super) async fn run(broker: Arc<Broker>, peers: Arc<Peers>) {
         }
         let probes = monitor.probe_targets(&image).into_iter().map(|target| {
             let channel = peers.connect_anew(&image, target);
-            let sent = probe::send(channel, broker.identity.cluster_id, own);
+            let sent = probe::send(channel, cluster, own);
             async move { (target, sent.await) }
         });
         let mut seen = Observation {
             probes: join_all(probes).await,
             ..Observation::default()
         };
-        let is_storage_slow = survey(&broker, &mut seen).await;
+        let is_storage_slow = survey(&registry, &mut seen).await;
         disk_probe.take_if(|(_, task)| task.is_finished());
         if disk_probe.is_none() && (is_storage_slow || monitor.wants_probes()) {
-            let storage = broker.storage.clone();
+            let storage = storage.clone();
             let task = tokio::task::spawn_blocking(move || storage.probe());
             disk_probe = Some((Instant::now(), task));
         }
         let started = disk_probe.as_ref().map(|(started, _)| started);
         seen.disk_probe_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
-        seen.now_ms = broker.clock.now().monotonic_ms;
-        seen.cut_off = broker.session.is_over(seen.now_ms);
-        seen.disk_full = broker.storage.is_full();
-        if let Some(command) = monitor.turn(&broker.image(), &seen) {
-            propose(&broker, command).await;
+        seen.now_ms = clock.now().monotonic_ms;
+        seen.cut_off = session.is_over(seen.now_ms);
+        seen.disk_full = storage.is_full();
+        if let Some(command) = monitor.turn(&metadata.image(), &seen) {
+            propose(&metadata, command).await;
         }
     }
 }
 
 /// Collects the followers' lag. Returns whether a shard is slow to respond or to sync.
-async fn survey(broker: &Broker, seen: &mut Observation) -> bool {
+async fn survey(registry: &Registry, seen: &mut Observation) -> bool {
     let deadline = Instant::now() + MONITOR_INTERVAL;
     let mut responses = Vec::new();
-    for shard in broker.registry.shards() {
+    for shard in registry.shards() {
         let (reply, response) = oneshot::channel();
         shard.send(Message::Survey(reply));
         responses.push(response);
@@ -84,8 +110,8 @@ async fn survey(broker: &Broker, seen: &mut Observation) -> bool {
 }
 
 /// The monitor repeats a command that was not applied.
-async fn propose(broker: &Broker, command: Command) {
-    let proposed = timeout(PROBE_TIMEOUT, broker.metadata.propose(command.clone()));
+async fn propose(metadata: &MetadataHandle, command: Command) {
+    let proposed = timeout(PROBE_TIMEOUT, metadata.propose(command.clone()));
     if !matches!(proposed.await, Ok(Ok(_))) {
         return;
     }

@@ -1,42 +1,52 @@
 //! What has this broker's replicas follow those of others, and leaders have the in-sync sets that they need.
 
-use std::future::Future;
 use std::sync::Arc;
 
-use super::data::Replication;
-use crate::facade::Broker;
+use super::data::Data;
+use super::monitor::{self, MonitorParts};
+use crate::config::Settings;
+use crate::memory::FollowerMemory;
+use crate::metadata::{in_sync, log_ends};
 use crate::peer::replication::Followers;
 use crate::peer::{Peers, Traffic};
-use crate::replication::log_ends;
 
-/// Goes on until `stopped`. Without a way to other brokers there is nobody to follow.
-pub(super) async fn run(
-    broker: Arc<Broker>,
-    peers: Option<Arc<Peers>>,
-    replication: Replication,
-    stopped: impl Future<Output = ()>,
-) {
-    let Some(peers) = peers else {
-        return stopped.await;
-    };
-    let own = broker.identity.broker_id;
-    let metadata = broker.metadata.clone();
-    let monitor = super::monitor::run(broker.clone(), peers.clone());
+/// Goes on until `stopped`.
+pub(super) fn run<F: Future<Output = ()>>(
+    settings: &Settings,
+    data: &Data,
+    peers: Arc<Peers>,
+    memory: FollowerMemory,
+    stopped: F,
+) -> impl Future<Output = ()> + use<F> {
+    let monitor = monitor::run(MonitorParts {
+        cluster: data.ids.cluster_id,
+        reclaim_leadership: settings.reclaim_leadership,
+        metadata: data.metadata.clone(),
+        registry: data.registry.clone(),
+        storage: data.storage.clone(),
+        session: data.session.clone(),
+        clock: data.clock.clone(),
+        peers: peers.clone(),
+    });
     let followers = Followers {
-        cluster: broker.identity.cluster_id,
-        own,
-        image: Arc::new(move || metadata.image()),
-        fetches: replication.fetches,
-        registry: broker.registry.clone(),
-        memory: broker.memory.followers.clone(),
+        cluster: data.ids.cluster_id,
+        own: data.ids.broker_id,
+        image: data.images(),
+        fetches: data.replication.fetches.clone(),
+        registry: data.registry.clone(),
+        memory,
         connect: Arc::new(move |image, broker| {
             peers.for_traffic(image, broker, Traffic::Replication)
         }),
     };
-    tokio::select! {
-        () = followers.run(stopped) => {}
-        () = replication.in_sync.run(own, broker.metadata.clone()) => {}
-        () = monitor => {}
-        () = log_ends::run(broker.clone()) => {}
+    let (metadata, registry) = (data.metadata.clone(), data.registry.clone());
+    let (proposals, findings) = (data.replication.in_sync.clone(), data.findings.clone());
+    async move {
+        tokio::select! {
+            () = followers.run(stopped) => {}
+            () = in_sync::run(&proposals, &metadata) => {}
+            () = monitor => {}
+            () = log_ends::run(&metadata, &registry, &findings) => {}
+        }
     }
 }

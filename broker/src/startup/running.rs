@@ -13,10 +13,16 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout_at;
 
 use crate::admin_http::Readiness;
+use crate::clock::Clock;
+use crate::config::Settings;
 use crate::facade::Broker;
 use crate::limits::{HAND_OVER_TIMEOUT, RELEASE_WAIT, RESIGN_TIMEOUT};
+use crate::metadata::MetadataHandle;
+use crate::metrics::Metrics;
 use crate::partition::message::Message;
+use crate::partition::registry::Registry;
 use crate::standing::{Standing, Station};
+use crate::storage::Storage;
 
 /// Where a broker is reached.
 pub(super) struct Addresses {
@@ -68,6 +74,17 @@ impl Process {
         is_true(&self.unserved)
     }
 
+    /// Spawns a task that is cancelled when the broker is told to stop.
+    pub(super) fn spawn_until_stop(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        let stopping = self.stopping();
+        self.tasks.push(tokio::spawn(async move {
+            tokio::select! {
+                () = task => {}
+                () = stopping => {}
+            }
+        }));
+    }
+
     /// Says why clients are not served.
     pub(super) fn waits(&self, why: impl Into<String>) {
         self.readiness.send_replace(Readiness::NotReady(why.into()));
@@ -82,6 +99,12 @@ fn is_true(flag: &watch::Sender<bool>) -> impl Future<Output = ()> + Send + use<
 /// A broker in this process.
 pub struct Running {
     pub(super) broker: Arc<Broker>,
+    pub(super) settings: Arc<Settings>,
+    pub(super) metadata: MetadataHandle,
+    pub(super) registry: Arc<Registry>,
+    pub(super) storage: Arc<Storage>,
+    pub(super) clock: Clock,
+    pub(super) metrics: Metrics,
     pub(super) identity: Arc<Mutex<Identity>>,
     pub(super) process: Process,
     /// Dropping the last reference unlocks the data directory.
@@ -114,14 +137,24 @@ impl Running {
         &self.broker
     }
 
+    /// Commands proposed through it bypass authorisation.
+    pub fn metadata(&self) -> &MetadataHandle {
+        &self.metadata
+    }
+
+    /// The values behind `/metrics`.
+    pub fn metrics(&self) -> &Metrics {
+        &self.metrics
+    }
+
     /// The metadata as of now.
     pub fn image(&self) -> Arc<Image> {
-        self.broker.image()
+        self.metadata.image()
     }
 
     /// Turns to the reason when the data directory fails; the broker must be stopped then.
     pub fn failure(&self) -> watch::Receiver<Option<String>> {
-        self.broker.storage.failure()
+        self.storage.failure()
     }
 
     /// Stops as [`Running::stop_for_exit`] does, and unlocks the data directory for the next start. A clone of
@@ -152,7 +185,11 @@ impl Running {
     pub async fn stop_for_exit(self) -> anyhow::Result<()> {
         let started = Instant::now();
         let Running {
-            broker,
+            settings,
+            metadata,
+            registry,
+            storage,
+            clock,
             identity,
             process,
             ..
@@ -162,29 +199,29 @@ impl Running {
             .standing
             .send_modify(|standing| standing.station = Station::Draining);
         // Whoever routes clients here needs a moment to see that it should not.
-        tokio::time::sleep(broker.settings.shutdown_delay).await;
+        tokio::time::sleep(settings.shutdown_delay).await;
         process.draining.send_replace(true);
         process.stopped.send_replace(true);
-        hand_over(&broker).await;
-        let resigned = tokio::time::timeout(RESIGN_TIMEOUT, broker.metadata.resign());
+        hand_over(&metadata).await;
+        let resigned = tokio::time::timeout(RESIGN_TIMEOUT, metadata.resign());
         if resigned.await.is_err() {
             tracing::warn!(
                 "the quorum's leadership was not transferred; the other voters elect a leader"
             );
         }
-        end_all(process, broker.settings.shutdown_grace).await;
-        broker.metadata.stop().await;
+        end_all(process, settings.shutdown_grace).await;
+        metadata.stop().await;
         let mut result = Ok(());
-        for shard in broker.registry.shards() {
+        for shard in registry.shards() {
             let (done, stopped) = oneshot::channel();
             shard.send(Message::Stop { done });
             result = result.and(stopped.await.unwrap_or(Err(LogError::Failed)));
         }
-        if let Some(reason) = broker.storage.failure().borrow().clone() {
+        if let Some(reason) = storage.failure().borrow().clone() {
             bail!("the data directory has failed: {reason}");
         }
         result.context("closing the log; the next start recovers it")?;
-        let wall_ms = broker.clock.now().wall_ms;
+        let wall_ms = clock.now().wall_ms;
         tokio::task::spawn_blocking(move || identity.lock().mark_clean(wall_ms)).await??;
         tracing::info!(elapsed_ms = started.elapsed().as_millis() as u64, "stopped");
         Ok(())
@@ -192,14 +229,14 @@ impl Running {
 }
 
 /// Lets others lead what this broker leads, at once: by themselves they would find out within a session.
-async fn hand_over(broker: &Broker) {
-    let image = broker.image();
-    let own = image.broker(broker.identity.broker_id);
+async fn hand_over(metadata: &MetadataHandle) {
+    let image = metadata.image();
+    let own = image.broker(metadata.own());
     let Some(own) = own.filter(|own| !own.fenced && image.brokers().count() > 1) else {
         return;
     };
     let fence = Command::FenceBroker(own.peer());
-    let handed_over = tokio::time::timeout(HAND_OVER_TIMEOUT, broker.metadata.propose(fence)).await;
+    let handed_over = tokio::time::timeout(HAND_OVER_TIMEOUT, metadata.propose(fence)).await;
     match handed_over {
         Ok(Ok(_)) => tracing::info!("leadership has moved to other brokers"),
         Ok(Err(error)) => {

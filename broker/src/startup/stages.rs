@@ -6,52 +6,46 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use headwater_core::ids::ClusterId;
-use parking_lot::Mutex;
 use prometheus_client::registry::Registry as MetricsRegistry;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use uuid::Uuid;
 
-use super::data::{self, Data};
+use super::data;
 use super::directory::{self, Directory};
 use super::form::Ways;
+use super::join;
 use super::listen::{listen, listen_for_kafka, listeners};
 use super::registration::{Belonging, Retired};
-use super::running::{Addresses, Process, Running};
-use super::upkeep::Upkeep;
-use super::{abandoned, back, defaults, join, replicas};
-use crate::admin_http::{self, AdminState, Readiness};
-use crate::auth::Authorizer;
+use super::running::{Addresses, Process};
+use super::serve::Opened;
+use crate::admin_http::{self, AdminState};
 use crate::config::Settings;
-use crate::facade::{Broker, CLIENT_LISTENER};
-use crate::group::{self, Groups};
 use crate::grpc;
-use crate::kafka;
+use crate::grpc::internal::Serving;
 use crate::limits::{DIRECTORY_LOOK_INTERVAL, DIRECTORY_WAIT, HTTP_CONNECTION_TIMEOUT};
-use crate::memory::Memory;
 use crate::metadata::MetadataHandle;
 use crate::metrics::Metrics;
-use crate::net::{Incoming, Listeners, Places};
+use crate::net::Listeners;
 use crate::peer::Peers;
-use crate::peer::forward::Forwarding;
 use crate::secret::Secret;
 use crate::standing::{Admission, Member, Standing, Station};
+use crate::tier::BrokerTier;
 use crate::tier::store::StoreMetrics;
-use crate::tier::{BrokerTier, Driver, DriverParts};
 
 /// What all stages hand on.
-struct Base {
-    process: Process,
-    settings: Arc<Settings>,
+pub(super) struct Base {
+    pub(super) process: Process,
+    pub(super) settings: Arc<Settings>,
     /// For clients, who are served last.
-    listener: TcpListener,
+    pub(super) listener: TcpListener,
     /// For Kafka clients, if there is one.
-    kafka: Option<TcpListener>,
+    pub(super) kafka: Option<TcpListener>,
     /// Where others are told to connect.
-    listeners: Listeners,
+    pub(super) listeners: Listeners,
     /// The way to other brokers; `None` without an internal listener.
-    peers: Option<Arc<Peers>>,
-    metrics: Metrics,
+    pub(super) peers: Option<Arc<Peers>>,
+    pub(super) metrics: Metrics,
     store_metrics: StoreMetrics,
 }
 
@@ -106,9 +100,12 @@ impl Listening {
         process.tasks.push(tokio::spawn(http_server));
         let base = Base {
             listeners: listeners(&settings, &process.addresses),
-            peers: internal
-                .as_ref()
-                .map(|(_, secret)| Arc::new(Peers::new(secret.clone()))),
+            peers: internal.as_ref().map(|(_, secret)| {
+                Arc::new(Peers::new(
+                    secret.clone(),
+                    settings.memory.follower_windows_bytes(),
+                ))
+            }),
             process,
             settings: Arc::new(settings),
             listener,
@@ -187,7 +184,7 @@ pub(super) struct Identified {
     directory: Directory,
     /// Which cluster to form or join, if somebody says so.
     to_admit: mpsc::Receiver<Admission>,
-    serving: watch::Sender<Option<Arc<Broker>>>,
+    serving: watch::Sender<Option<Serving>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
@@ -285,7 +282,7 @@ pub(super) struct Formed {
     base: Base,
     directory: Directory,
     belonging: Belonging,
-    serving: watch::Sender<Option<Arc<Broker>>>,
+    serving: watch::Sender<Option<Serving>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
@@ -333,151 +330,6 @@ impl Formed {
             data,
             tier,
             serving,
-        })
-    }
-}
-
-/// Every log is open.
-pub(super) struct Opened {
-    base: Base,
-    data: Data,
-    tier: Option<Arc<BrokerTier>>,
-    serving: watch::Sender<Option<Arc<Broker>>>,
-}
-
-impl Opened {
-    /// Serves clients.
-    pub(super) async fn serve(self, authorizer: Box<dyn Authorizer>) -> anyhow::Result<Running> {
-        let Opened {
-            base,
-            data,
-            tier,
-            serving,
-        } = self;
-        let mut process = base.process;
-        let metadata = data.metadata.clone();
-        let forwarding = base
-            .peers
-            .clone()
-            .map(|peers| Arc::new(Forwarding::new(peers, Arc::new(move || metadata.image()))));
-        let broker = Arc::new(Broker {
-            advertised: base
-                .listeners
-                .get(CLIENT_LISTENER)
-                .cloned()
-                .unwrap_or_default(),
-            memory: Memory::new(&base.settings.memory, tier.is_some()),
-            settings: base.settings,
-            identity: data.ids,
-            metadata: data.metadata,
-            session: data.session,
-            storage: data.storage,
-            metrics: base.metrics,
-            findings: data.findings,
-            tier,
-            registry: data.registry,
-            groups: Groups::default(),
-            forwarding,
-            clock: data.clock,
-            authorizer,
-            draining: process.draining.subscribe(),
-            shared: Default::default(),
-        });
-        if let Some(peers) = base.peers.clone() {
-            let (broker, stopping) = (broker.clone(), process.stopping());
-            process.tasks.push(tokio::spawn(async move {
-                let checks = futures::future::join(
-                    defaults::set_if_unanimous(&broker, &peers),
-                    abandoned::stop_if_abandoned(&broker, &peers),
-                );
-                tokio::select! {
-                    _ = checks => {}
-                    () = stopping => {}
-                }
-            }));
-        }
-        // Until nobody is served any more: requests wait for followers and in-sync sets.
-        let replicas = replicas::run(
-            broker.clone(),
-            base.peers,
-            data.replication,
-            process.unserved(),
-        );
-        process.tasks.push(tokio::spawn(replicas));
-        let groups = group::run(broker.clone(), process.unserved());
-        process.tasks.push(tokio::spawn(groups));
-        group::take_restored(&broker).await?;
-        let places = Places::new(
-            broker.settings.limits.connections_max,
-            broker.metrics.connections.clone(),
-            broker.metrics.connections_refused.clone(),
-        );
-        if let Some(listener) = base.kafka {
-            let incoming = Incoming::new(listener, places.clone());
-            let served = kafka::serve(broker.clone(), incoming);
-            process.servers.push(tokio::spawn(served));
-        }
-        process.servers.push(tokio::spawn(grpc::server::serve(
-            broker.clone(),
-            Incoming::new(base.listener, places),
-            process.stopping(),
-        )));
-        serving.send_replace(Some(broker.clone()));
-        let identity = Arc::new(Mutex::new(data.identity));
-        let upkeep = Upkeep {
-            broker: broker.clone(),
-            identity: identity.clone(),
-        };
-        let stop = process.stopped.subscribe();
-        process.tasks.push(tokio::spawn(upkeep.run(stop.clone())));
-        let back = back::run(broker.clone(), process.readiness.clone(), stop.clone());
-        process.tasks.push(tokio::spawn(back));
-        let (monitored, readiness) = (broker.clone(), process.readiness.clone());
-        let stopping = process.stopping();
-        process.tasks.push(tokio::spawn(async move {
-            tokio::select! {
-                () = crate::contact::monitor(&monitored, readiness) => {}
-                () = stopping => {}
-            }
-        }));
-        let lag = group::watch(broker.clone(), process.stopping());
-        process.tasks.push(tokio::spawn(lag));
-        if let Some(tier) = &broker.tier {
-            let driver = Driver::new(DriverParts {
-                tier: tier.clone(),
-                broker: broker.identity.broker_id,
-                metadata: broker.metadata.clone(),
-                registry: broker.registry.clone(),
-                storage: broker.storage.clone(),
-                clock: broker.clock.clone(),
-                metrics: broker.metrics.clone(),
-                defaults: broker.settings.topics.effective(),
-                retain_interval_ms: broker.settings.storage.retention_check_interval.as_millis()
-                    as u64,
-            });
-            process.tasks.push(tokio::spawn(driver.run(stop)));
-        }
-        let ids = broker.identity;
-        process.standing.send_replace(Standing {
-            station: Station::Serving,
-            cluster: Some(ids.cluster_id),
-            broker: Some(ids.broker_id),
-        });
-        process.readiness.send_replace(Readiness::Ready);
-        let Addresses {
-            client,
-            http,
-            kafka,
-            ..
-        } = process.addresses;
-        let kafka = kafka.map(tracing::field::display);
-        let (broker_id, cluster_id) = (ids.broker_id, ids.cluster_id);
-        tracing::info!(%client, kafka, %http, %broker_id, %cluster_id, "serving");
-        Ok(Running {
-            broker,
-            identity,
-            process,
-            disk: data.disk,
         })
     }
 }

@@ -8,13 +8,18 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use uuid::Uuid;
 
+use crate::clock::Clock;
 use crate::facade::Broker;
 use crate::limits::{DISK_CHECK_INTERVAL, INCARNATION_CONFIRM_INTERVAL};
+use crate::metadata::MetadataHandle;
 use crate::storage::Storage;
 
 /// What a broker does by the clock.
 pub(super) struct Upkeep {
     pub(super) broker: Arc<Broker>,
+    pub(super) metadata: MetadataHandle,
+    pub(super) storage: Arc<Storage>,
+    pub(super) clock: Clock,
     pub(super) identity: Arc<Mutex<Identity>>,
 }
 
@@ -35,42 +40,10 @@ impl Upkeep {
 
     async fn check_disk(self: Arc<Self>) {
         let check = move || {
-            let broker = &self.broker;
-            if let Err(error) = broker.storage.check_space() {
+            if let Err(error) = self.storage.check_space() {
                 tracing::error!(%error, "the disk's space cannot be measured");
             }
-            let space = broker.storage.space();
-            let shown = broker
-                .registry
-                .handles()
-                .into_iter()
-                .filter_map(|handle| handle.published());
-            let sum = shown.fold((0, 0), |(bytes, segments), shown| {
-                (
-                    bytes + shown.size_bytes as i64,
-                    segments + shown.segments as i64,
-                )
-            });
-            let metrics = &broker.metrics;
-            metrics.log_bytes.set(sum.0);
-            metrics.segments.set(sum.1);
-            metrics.disk_free_bytes.set(space.free_bytes as i64);
-            metrics.disk_size_bytes.set(space.total_bytes as i64);
-            metrics
-                .storage_full
-                .set(i64::from(broker.storage.is_full()));
-            let memory = &broker.memory;
-            let ingest = memory.ingest.used_bytes();
-            metrics.produce_in_flight_bytes.set(ingest as i64);
-            let answers = memory.answers.used_bytes();
-            metrics.fetch_in_flight_bytes.set(answers as i64);
-            let groups = memory.groups.used_bytes();
-            metrics.groups_memory_bytes.set(groups as i64);
-            metrics.findings.show(&broker.all_findings());
-            let quorum = broker.metadata.quorum();
-            metrics.cluster.show(&broker.image(), &quorum);
-            let leads = quorum.leader == Some(broker.identity.broker_id);
-            metrics.quorum_leader.set(i64::from(leads));
+            self.broker.refresh_metrics();
         };
         drop(tokio::task::spawn_blocking(check).await);
     }
@@ -78,7 +51,7 @@ impl Upkeep {
     /// Records that this broker still runs, and the wall clock with it.
     async fn confirm_incarnation(self: Arc<Self>) {
         // What the failure left for the next start would be taken away.
-        if self.broker.storage.has_failed() {
+        if self.storage.has_failed() {
             return;
         }
         let incarnation = IncarnationId(Uuid::new_v4());
@@ -88,8 +61,8 @@ impl Upkeep {
         if let Err(error) = begun.await {
             return tracing::warn!(%error, "the incarnation could not be recorded");
         }
-        let broker = self.broker.identity.broker_id;
-        let image = self.broker.image();
+        let broker = self.metadata.own();
+        let image = self.metadata.image();
         let Some(epoch) = image.broker(broker).map(|broker| broker.epoch) else {
             return;
         };
@@ -98,7 +71,7 @@ impl Upkeep {
             epoch,
             incarnation,
         });
-        let confirmed = match self.broker.metadata.propose(command).await {
+        let confirmed = match self.metadata.propose(command).await {
             Ok(_) => {
                 self.with_identity(move |identity, _| identity.confirm(incarnation, broker))
                     .await
@@ -114,10 +87,10 @@ impl Upkeep {
         &self,
         act: impl FnOnce(&mut Identity, i64) -> Result<(), MetadataError> + Send + 'static,
     ) -> anyhow::Result<()> {
-        let (identity, wall_ms) = (self.identity.clone(), self.broker.clock.now().wall_ms);
+        let (identity, wall_ms) = (self.identity.clone(), self.clock.now().wall_ms);
         let act = move || act(&mut identity.lock(), wall_ms);
         let acted = tokio::task::spawn_blocking(act).await?;
-        Ok(judge(&self.broker.storage, acted)?)
+        Ok(judge(&self.storage, acted)?)
     }
 }
 

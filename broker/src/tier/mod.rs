@@ -5,6 +5,7 @@ mod driver;
 mod read_ahead;
 mod replaced;
 mod segment;
+pub(crate) mod settings;
 mod snapshots;
 mod state;
 pub mod store;
@@ -27,7 +28,7 @@ pub use driver::{Driver, DriverParts};
 pub use read_ahead::ReadAhead;
 pub use state::{Side, TierFacts, TierState};
 
-use crate::config::Tier as Settings;
+use self::settings::Tier as Settings;
 use crate::limits::{TIER_PROBE_TIMEOUT, TIER_READS_MAX};
 use crate::tier::store::{StoreMetrics, StoreOptions};
 use crate::tier::watched::Watched;

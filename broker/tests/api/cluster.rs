@@ -38,7 +38,7 @@ pub(super) async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec
     let brokers = join_all(dirs.into_iter().enumerate().map(start)).await;
     // New partitions avoid a broker that is still fenced.
     for harness in &brokers {
-        let mut topology = harness.broker.facade().metadata.watch_topology();
+        let mut topology = harness.broker.metadata().watch_topology();
         while harness
             .broker
             .image()
@@ -88,7 +88,7 @@ pub(super) fn empty() -> TempDir {
 pub(super) async fn wait(harness: &Harness, topic: &str, is_so: impl Fn(&Partition) -> bool) {
     let broker = harness.broker.facade();
     let name = broker.topic_name("topic", topic).unwrap();
-    let mut topology = broker.metadata.watch_topology();
+    let mut topology = broker.watch_topology();
     let all_are = || {
         let image = broker.image();
         let topic = image.topic(&name);
@@ -100,7 +100,7 @@ pub(super) async fn wait(harness: &Harness, topic: &str, is_so: impl Fn(&Partiti
 }
 
 pub(super) fn own(harness: &Harness) -> BrokerId {
-    harness.broker.facade().identity.broker_id
+    harness.broker.facade().id()
 }
 
 /// All values of a topic, each partition from its leader.
@@ -300,7 +300,7 @@ async fn after_a_power_cut_a_replicated_topic_comes_back_by_itself() {
     let stopped = brokers
         .into_iter()
         .map(|Harness { dir, broker, .. }| async {
-            let id = broker.facade().identity.broker_id;
+            let id = broker.facade().id();
             broker.stop().await.unwrap();
             lose_power(dir.path(), id);
             dir
@@ -309,7 +309,7 @@ async fn after_a_power_cut_a_replicated_topic_comes_back_by_itself() {
     wait(&brokers[0], "quick", |partition| partition.isr.len() == 3).await;
     assert_eq!(values(&mut brokers, "quick", 1).await, ["a", "b", "c"]);
     let findings = brokers.iter();
-    let mut findings = findings.flat_map(|harness| harness.broker.facade().findings.list());
+    let mut findings = findings.flat_map(|harness| harness.broker.facade().all_findings());
     let is_told = |finding: Finding| finding.reason == FindingReason::DataLossPossible;
     assert!(findings.any(is_told));
 }
@@ -319,7 +319,7 @@ pub(super) async fn votes(harness: &Harness, brokers: [u32; 3]) {
     Wait::seconds(60)
         .every_ms(20)
         .until(&format!("the voters are {brokers:?}"), async || {
-            observe(harness.broker.facade().metadata.quorum().voters, |voters| {
+            observe(harness.broker.metadata().quorum().voters, |voters| {
                 voters.former.is_empty() && voters.present == brokers.map(BrokerId).into()
             })
         })
@@ -335,7 +335,7 @@ async fn voters_are_spread_over_racks() {
         "fourth",
     )
     .await;
-    let metadata = &brokers[0].broker.facade().metadata;
+    let metadata = brokers[0].broker.metadata();
     for (broker, rack) in [(2, "a"), (3, "a"), (1, "b"), (4, "c")] {
         let (broker, rack) = (BrokerId(broker), rack.to_owned());
         metadata

@@ -307,7 +307,7 @@ async fn every_broker_tells_a_kafka_group_the_start_of_an_added_partition() {
             harness.broker.image().revision() >= revision
         })
         .await;
-        harness.broker.facade().metadata.carried_out().await;
+        harness.broker.metadata().carried_out().await;
     }
     for harness in &brokers {
         let topic = OffsetFetchRequestTopic::default()

@@ -316,7 +316,7 @@ async fn a_broker_joins_by_a_call_and_never_forms_after_a_crash_in_the_middle_of
                 .unwrap();
         }
         let running = newcomer.broker.await.unwrap().unwrap();
-        assert_eq!(running.facade().identity.broker_id.0, id);
+        assert_eq!(running.facade().id().0, id);
         joined.push((running, newcomer.dir));
     }
 }

@@ -55,7 +55,7 @@ async fn the_chart_uses_only_metrics_and_labels_that_a_broker_exposes() {
         group: "billing".to_owned(),
         topic: "default/orders".to_owned(),
     };
-    let groups = &harness.broker.facade().metrics.groups;
+    let groups = &harness.broker.metrics().groups;
     let text = loop {
         groups.show(1, [(group.clone(), GroupLag::default())].into());
         let text = harness.scrape().await;

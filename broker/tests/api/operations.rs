@@ -40,7 +40,7 @@ async fn until(harness: &Harness, is_so: impl Fn(&Image) -> bool) {
     Wait::seconds(30)
         .every_ms(20)
         .until("a change of the metadata", async || {
-            let (image, quorum) = (broker.image(), broker.metadata.quorum());
+            let (image, quorum) = (broker.image(), broker.quorum());
             if is_so(&image) {
                 return Ok(());
             }
@@ -73,7 +73,7 @@ async fn until_leads(brokers: &[Harness], partition: i32, leader: BrokerId) {
     };
     let broker = brokers.iter().find(|broker| own(broker) == leader).unwrap();
     until(broker, leads).await;
-    broker.broker.facade().metadata.carried_out().await;
+    broker.broker.metadata().carried_out().await;
 }
 
 fn leads(broker: BrokerId) -> impl Fn(&Partition) -> bool {

@@ -68,7 +68,7 @@ fn damage(path: &Path) -> bool {
 }
 
 fn has(harness: &Harness, reason: FindingReason) -> bool {
-    let findings = harness.broker.facade().findings.list();
+    let findings = harness.broker.facade().all_findings();
     findings.iter().any(|finding| finding.reason == reason)
 }
 
@@ -122,7 +122,7 @@ async fn a_leader_whose_log_does_not_open_gives_way_and_returns_after_a_restart(
     assert_eq!(partition(&brokers[1]).replicas[0], broken, "it was to lead");
     for broker in &brokers {
         wait(broker, "t", |partition| partition.offline == [broken]).await;
-        broker.broker.facade().metadata.carried_out().await;
+        broker.broker.metadata().carried_out().await;
     }
     brokers[1].produce("t", 0, &VALUES).await;
 
@@ -212,7 +212,7 @@ async fn a_replica_that_was_rebuilt_under_load_leads_again() {
     });
     brokers[leader].cluster.move_partition(back).await.unwrap();
     wait(&brokers[leader], "t", |now| now.leader == before.leader).await;
-    brokers[leader].broker.facade().metadata.carried_out().await;
+    brokers[leader].broker.metadata().carried_out().await;
     brokers[leader].produce("t", 0, &["last"]).await;
     assert_eq!(
         partition(&brokers[leader]).isr.len(),

@@ -7,6 +7,13 @@ use super::Broker;
 use crate::findings::{Finding, FindingReason as Reason, Severity};
 
 impl Broker {
+    /// Resolves `TIER_OBJECT_LOST` on all brokers for partitions that a verification found intact.
+    pub(crate) async fn resolve_lost_objects(&self, partitions: &[String]) {
+        self.remote()
+            .resolve_everywhere(&self.findings, partitions)
+            .await;
+    }
+
     pub(super) fn is_resolved(&self, finding: &Finding) -> bool {
         let (image, own) = (self.image(), self.identity.broker_id);
         match finding.reason {

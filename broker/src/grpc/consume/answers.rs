@@ -134,7 +134,7 @@ impl Answers {
             News::Pause(partitions) => self.pause(&partitions),
             News::Tell(message) => self.said.push_back(message),
             News::Failed(error) => {
-                self.broker.metrics.observe_error(error.reason());
+                self.broker.observe_error(&error);
                 return Err(error);
             }
         }
@@ -289,7 +289,7 @@ impl Answers {
         next_offset: Offset,
         error: BrokerError,
     ) -> v1::PartitionData {
-        self.broker.metrics.observe_error(error.reason());
+        self.broker.observe_error(&error);
         let failed = FetchedPartition {
             bounds: partition.bounds(),
             next_offset,

@@ -59,7 +59,7 @@ impl Member {
         say: mpsc::Sender<News>,
     ) -> Result<(Member, First), BrokerError> {
         // First, so that nothing is missed.
-        let attendance = broker.groups.attend(group.clone(), join.member.clone());
+        let attendance = broker.attend_group(group.clone(), join.member.clone());
         let (member, instance, epoch) = (join.member.clone(), join.instance.clone(), join.epoch);
         let joined = broker
             .ask_group(&principal, &group, Request::Join(Box::new(join)))
@@ -159,7 +159,7 @@ impl Member {
     /// Then nobody here hears of its assignments.
     fn is_coordinated_elsewhere(&self) -> bool {
         let coordinator = self.broker.coordinator_of(&self.group);
-        coordinator.is_some_and(|coordinator| coordinator != self.broker.identity.broker_id)
+        coordinator.is_some_and(|coordinator| coordinator != self.broker.id())
     }
 
     async fn ask(&self, request: Request) -> Result<Answer, BrokerError> {

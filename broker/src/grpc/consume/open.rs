@@ -50,7 +50,7 @@ impl Opened {
             None => Position::Latest,
             start => convert::position(start)?,
         };
-        let buffer_bytes = broker.settings.limits.subscribe_buffer_bytes;
+        let buffer_bytes = broker.limits().subscribe_buffer_bytes;
         let credit_bytes = match open.credit_bytes {
             0 => ANSWER_BYTES as i64,
             bytes if bytes > 0 => bytes,
@@ -150,7 +150,7 @@ fn subscription(
     let pattern = match pattern {
         "" => None,
         pattern => {
-            let pattern = TopicPattern::parse(pattern, &broker.settings.default_namespace);
+            let pattern = TopicPattern::parse(pattern, broker.default_namespace());
             Some(pattern.map_err(invalid("pattern"))?)
         }
     };

@@ -71,9 +71,9 @@ fn read_only(entry: DescribeConfigsResourceResult) -> DescribeConfigsResourceRes
 
 #[rustfmt::skip]
 fn identity(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
-    let (id, image) = (caller.broker.identity.broker_id, caller.broker.image());
+    let (id, image) = (caller.broker.id(), caller.broker.image());
     let rack = image.broker(id).map(|own| &own.rack).filter(|rack| !rack.is_empty());
-    let settings = &caller.broker.settings;
+    let settings = &caller.settings;
     vec![
         setting("authorizer.class.name", Type::String, "", Some("")),
         setting("broker.id", Type::Int, caller.node_id(), Some("-1")),
@@ -92,7 +92,7 @@ fn identity(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
 #[rustfmt::skip]
 fn topics(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let (broker, image) = (&caller.broker, caller.broker.image());
-    let settings = &broker.settings;
+    let settings = &caller.settings;
     let config = image.default_config(&settings.topics.effective());
     let retention_hours = config.retention_ms.bound().map_or(-1, |ms| ms.div_ceil(HOUR_MS) as i64);
     let check_interval_ms = settings.storage.retention_check_interval.as_millis();
@@ -114,7 +114,7 @@ fn topics(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
 
 #[rustfmt::skip]
 fn groups(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
-    let (settings, image) = (&caller.broker.settings, caller.broker.image());
+    let (settings, image) = (&caller.settings, caller.broker.image());
     let topic = image.groups_topic().and_then(|id| image.topic_by_id(id));
     let factor = topic.map_or(image.default_replication_factor(), |topic| topic.replication_factor);
     let delay_ms = settings.first_rebalance_delay.as_millis();
@@ -134,7 +134,7 @@ fn groups(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
 
 #[rustfmt::skip]
 fn limits(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
-    let settings = &caller.broker.settings;
+    let settings = &caller.settings;
     let request_bytes_max = settings.memory.kafka_produce_bytes_max();
     vec![
         setting("connections.max.idle.ms", Type::Long, KAFKA_IDLE_MAX.as_millis(), Some("600000")),

@@ -28,7 +28,7 @@ pub(super) struct Defaults {
 impl Defaults {
     /// `two_in_sync` is the cluster's rule for the minimum ISR.
     pub(super) fn new(caller: &Caller, two_in_sync: bool) -> Defaults {
-        let settings = &caller.broker.settings;
+        let settings = &caller.settings;
         let convert = |config: EffectiveConfig| match settings.tier {
             Some(_) => config.into(),
             None => TopicConfig::from(EffectiveConfig {
@@ -79,7 +79,7 @@ pub(in crate::kafka) fn of_topic(
     let defaults = Defaults::new(caller, topic.two_in_sync);
     let mut config = topic.config.clone();
     // The native setting may be true without a tier, and has no effect then.
-    let has_tier = caller.broker.settings.tier.is_some();
+    let has_tier = caller.settings.tier.is_some();
     config.tiering = config.tiering.filter(|tiering| has_tier || !tiering);
     KAFKA_KEYS.iter().filter_map(move |key| {
         let own = config.kafka_value(key);

@@ -243,7 +243,7 @@ fn a_partition_is_opened_with_the_reserve_if_there_is_no_other_room() {
 fn a_stop_does_not_wait_for_room() {
     let disk = SimDisk::new(1);
     let bench = Bench::start_on(|_| Arc::new(disk.clone()));
-    bench.storage.set_shards(vec![bench.shard.clone()]);
+    super::notify_on_failure(&bench.storage, bench.shard.clone());
     bench.append().unwrap();
     let start = Fault::once(SimOp::Write).on_path("/start").full();
     let start = disk.inject(start.times(u64::MAX));
@@ -326,7 +326,7 @@ fn a_partition_counts_as_closed_when_no_sync_is_about_its_files_any_more() {
 #[test]
 fn a_shard_stops_once_its_storage_has_failed_whatever_it_was_about_to_write() {
     let (bench, gate) = gated();
-    bench.storage.set_shards(vec![bench.shard.clone()]);
+    super::notify_on_failure(&bench.storage, bench.shard.clone());
     bench.append().unwrap();
     bench.append().unwrap();
     let closed = gate.open.write().unwrap();

@@ -256,7 +256,7 @@ async fn the_cluster_reports_its_id_racks_and_authorized_operations() {
     let id = base64::engine::general_purpose::URL_SAFE_NO_PAD.decode(cluster.cluster_id.as_bytes());
     assert_eq!(
         id.unwrap(),
-        harness.broker.facade().identity.cluster_id.0.as_bytes()
+        harness.broker.facade().cluster_id().0.as_bytes()
     );
     for (endpoint_type, code) in [
         (2, Code::MismatchedEndpointType),

@@ -80,8 +80,11 @@ async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
         .with_topic_data(vec![topic]);
     join_all(brokers.iter().map(|broker| store(broker, &request))).await;
     for broker in &brokers {
-        let ingest = &broker.broker.facade().memory.ingest;
-        let is_released = async || observe(ingest.used_bytes(), |used| *used == 0);
+        let in_flight = &broker.broker.metrics().produce_in_flight_bytes;
+        let is_released = async || {
+            broker.broker.facade().refresh_metrics();
+            observe(in_flight.get(), |used| *used == 0)
+        };
         Wait::seconds(30)
             .until("the memory is released", is_released)
             .await;

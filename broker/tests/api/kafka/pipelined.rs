@@ -64,11 +64,11 @@ async fn leadership_that_arrives_between_two_batches_makes_no_gap() {
     let mut kafka = Client::connect(&brokers[0]).await;
     assert_eq!(codes(&mut kafka, &[numbered(0)]).await, [NOT_LEADER]);
 
-    let old = brokers[1].broker.facade();
+    let old = &brokers[1].broker;
     let fence = Command::FenceBroker(image.broker(leader).unwrap().peer());
-    old.metadata.propose(fence).await.unwrap();
+    old.metadata().propose(fence).await.unwrap();
     cluster::wait(&brokers[0], "t", |now| now.leader != Some(leader)).await;
-    brokers[0].broker.facade().metadata.carried_out().await;
+    brokers[0].broker.metadata().carried_out().await;
     let behind = codes(&mut kafka, &[numbered(1)]).await;
     assert!([NOT_LEADER, NOT_ENOUGH_REPLICAS].contains(&behind[0]));
 }

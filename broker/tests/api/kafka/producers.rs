@@ -66,12 +66,12 @@ async fn producers_with_ids_of_different_brokers_survive_it_through_any_broker()
     recreate(&mut brokers[0], "t0").await;
     let new = brokers[0].broker.image().revision();
     for harness in &brokers {
-        let mut topology = harness.broker.facade().metadata.watch_topology();
+        let mut topology = harness.broker.metadata().watch_topology();
         while harness.broker.image().revision() < new {
             topology.changed().await.unwrap();
         }
         cluster::wait(harness, "t0", |partition| partition.isr.len() == 3).await;
-        harness.broker.facade().metadata.carried_out().await;
+        harness.broker.metadata().carried_out().await;
     }
     for (offset, (kafka, id)) in (0..).zip(&mut producers) {
         assert_eq!(

@@ -228,7 +228,10 @@ impl Node {
         };
         let secret = dir.path().join("secret");
         std::fs::write(&secret, "7".repeat(64)).unwrap();
-        let peers = Arc::new(Peers::new(Arc::new(Secret::read(&secret).unwrap())));
+        let peers = Arc::new(Peers::new(
+            Arc::new(Secret::read(&secret).unwrap()),
+            2 << 20,
+        ));
         let image = Arc::new(ArcSwap::from_pointee(image.clone()));
         let peer = peer(&image.load(), id);
         let relay = runtime.block_on(serve(image.clone(), registry.clone(), clock));

@@ -2,7 +2,6 @@
 //! leads.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use headwater_core::ids::TopicId;
 use headwater_core::limits::LOG_ENDS_PER_COMMAND_MAX;
@@ -10,19 +9,20 @@ use headwater_core::metadata::{Command, Image, TellLogEnds};
 use headwater_log::PartitionKey;
 use tokio::time::timeout;
 
-use crate::facade::Broker;
-use crate::findings::{Finding, FindingReason};
+use super::MetadataHandle;
+use crate::findings::{Finding, FindingReason, Findings};
 use crate::limits::LOG_ENDS_RETRY;
+use crate::partition::registry::Registry;
 
 /// Goes on for as long as it is polled.
-pub async fn run(broker: Arc<Broker>) {
-    let own = broker.identity.broker_id;
-    let mut topology = broker.metadata.watch_topology();
+pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Findings) {
+    let own = metadata.own();
+    let mut topology = metadata.watch_topology();
     // Partitions that were asked for their log end and have no leader yet, with their loss epoch at that time.
     let mut electing = BTreeMap::new();
     loop {
         topology.mark_unchanged();
-        let image = broker.image();
+        let image = metadata.image();
         let awaited: Vec<_> = image.awaited_log_ends(own).collect();
         for key in &awaited {
             if let Some(partition) = image.partition(*key) {
@@ -31,14 +31,14 @@ pub async fn run(broker: Arc<Broker>) {
         }
         electing.retain(|key, before| match image.partition(*key) {
             Some(partition) if partition.loss_epoch > *before => {
-                add_finding(&broker, &image, *key);
+                add_finding(findings, &image, *key);
                 false
             }
             partition => partition.is_some_and(|it| it.leader.is_none()),
         });
         let mut all_told = true;
         for keys in awaited.chunks(LOG_ENDS_PER_COMMAND_MAX) {
-            all_told &= tell(&broker, &image, keys).await;
+            all_told &= tell(metadata, registry, &image, keys).await;
         }
         let changed = match all_told {
             true => topology.changed().await,
@@ -54,15 +54,20 @@ pub async fn run(broker: Arc<Broker>) {
 }
 
 /// Whether the metadata know it then.
-async fn tell(broker: &Broker, image: &Image, keys: &[PartitionKey]) -> bool {
-    let Some(own) = image.broker(broker.identity.broker_id) else {
+async fn tell(
+    metadata: &MetadataHandle,
+    registry: &Registry,
+    image: &Image,
+    keys: &[PartitionKey],
+) -> bool {
+    let Some(own) = image.broker(metadata.own()) else {
         return true;
     };
     // Whoever led before writes nothing more here then.
-    broker.metadata.carried_out().await;
+    metadata.carried_out().await;
     let mut ends = Vec::with_capacity(keys.len());
     for &key in keys {
-        if let Some(partition) = broker.registry.get(key)
+        if let Some(partition) = registry.get(key)
             && let Some(end) = partition.log_end().await
         {
             ends.push((key, end));
@@ -72,7 +77,7 @@ async fn tell(broker: &Broker, image: &Image, keys: &[PartitionKey]) -> bool {
         broker: own.peer(),
         ends,
     });
-    match broker.metadata.propose(told).await {
+    match metadata.propose(told).await {
         Ok(_) => true,
         Err(error) => {
             tracing::warn!(%error, "cannot report log end offsets; retrying");
@@ -81,9 +86,9 @@ async fn tell(broker: &Broker, image: &Image, keys: &[PartitionKey]) -> bool {
     }
 }
 
-fn add_finding(broker: &Broker, image: &Image, key: PartitionKey) {
+fn add_finding(findings: &Findings, image: &Image, key: PartitionKey) {
     if let Some(topic) = image.topic_by_id(TopicId(key.topic)) {
-        broker.findings.add(Finding::new(
+        findings.add(Finding::new(
             FindingReason::DataLossPossible,
             format!("{}/{}", topic.name, key.index),
             "every in-sync replica may have lost writes, and one of them now leads; recently \

@@ -1,0 +1,69 @@
+//! The syntax of `log.level`.
+
+use tracing_subscriber::EnvFilter;
+use tracing_subscriber::filter::LevelFilter;
+
+/// Parses the setting `log.level`.
+pub(super) fn check_level(text: &str) -> Result<String, String> {
+    filter(text).map(|_| text.to_owned())
+}
+
+/// Libraries that log what is in the credentials they cannot read, at every level from `warn` on: they log nothing.
+const SECRETIVE: &str = "reqsign";
+
+pub(crate) fn filter(text: &str) -> Result<EnvFilter, String> {
+    if text
+        .split(',')
+        .any(|word| word.trim_start().starts_with(SECRETIVE))
+    {
+        return Err(format!(
+            "must not name {SECRETIVE}: it would log credentials"
+        ));
+    }
+    let problem = "is neither error, warn, info, debug or trace nor a list such as \
+                   info,headwater_log=debug";
+    // A bare word that is no level would be taken for the name of a module, and silence the rest;
+    // an empty one would pass for a level.
+    let known = |word: &str| {
+        let is_level = || word.parse::<LevelFilter>().is_ok();
+        word.contains('=') || (!word.is_empty() && is_level())
+    };
+    if !text.split(',').all(known) {
+        return Err(problem.to_owned());
+    }
+    let silent = format!("{SECRETIVE}=off").parse().expect("a directive");
+    EnvFilter::builder()
+        .parse(text)
+        .map(|filter| filter.add_directive(silent))
+        .map_err(|_| problem.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::check_level;
+
+    #[test]
+    fn levels_and_directives_are_told_from_mistakes() {
+        for good in [
+            "info",
+            "WARN",
+            "off",
+            "info,headwater_log=debug",
+            "warn,headwater_core=trace",
+        ] {
+            assert_eq!(check_level(good), Ok(good.to_owned()));
+        }
+        for bad in [
+            "",
+            "inof",
+            "info,headwater_log",
+            "info,headwater_log=loud",
+            "a=b=c",
+            "info,",
+            "info, warn",
+            "info,reqsign_core=debug",
+        ] {
+            assert!(check_level(bad).is_err(), "{bad:?}");
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! Updates of metrics on behalf of listeners and periodic tasks.
+
+use super::Broker;
+use crate::error::BrokerError;
+
+impl Broker {
+    /// Counts an error that is sent to a client.
+    pub fn observe_error(&self, error: &BrokerError) {
+        self.metrics.observe_error(error.reason());
+    }
+
+    /// Samples the gauges. Visits every partition, so it belongs on a blocking thread.
+    pub fn refresh_metrics(&self) {
+        let space = self.storage.space();
+        let shown = self
+            .registry
+            .handles()
+            .into_iter()
+            .filter_map(|handle| handle.published());
+        let sum = shown.fold((0, 0), |(bytes, segments), shown| {
+            (
+                bytes + shown.size_bytes as i64,
+                segments + shown.segments as i64,
+            )
+        });
+        let metrics = &self.metrics;
+        metrics.log_bytes.set(sum.0);
+        metrics.segments.set(sum.1);
+        metrics.disk_free_bytes.set(space.free_bytes as i64);
+        metrics.disk_size_bytes.set(space.total_bytes as i64);
+        metrics.storage_full.set(i64::from(self.storage.is_full()));
+        let memory = &self.memory;
+        let ingest = memory.ingest.used_bytes();
+        metrics.produce_in_flight_bytes.set(ingest as i64);
+        let answers = memory.answers.used_bytes();
+        metrics.fetch_in_flight_bytes.set(answers as i64);
+        let groups = memory.groups.used_bytes();
+        metrics.groups_memory_bytes.set(groups as i64);
+        metrics.findings.show(&self.all_findings());
+        let quorum = self.metadata.quorum();
+        metrics.cluster.show(&self.image(), &quorum);
+        let leads = quorum.leader == Some(self.identity.broker_id);
+        metrics.quorum_leader.set(i64::from(leads));
+    }
+}

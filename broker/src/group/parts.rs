@@ -1,0 +1,39 @@
+//! The dependencies of this module's tasks.
+
+use std::sync::Arc;
+
+use headwater_core::group::GroupConfig;
+
+use crate::clock::Clock;
+use crate::memory::{GroupMemory, Peers};
+use crate::metadata::MetadataHandle;
+use crate::metrics::GroupMetrics;
+use crate::partition::registry::Registry;
+use crate::peer::forward::Forwarding;
+use crate::session::Session;
+use crate::storage::Storage;
+use crate::tier::BrokerTier;
+
+/// Shared by all coordinators of a broker.
+pub(crate) struct CoordinatorParts {
+    pub(crate) config: GroupConfig,
+    pub(crate) metadata: MetadataHandle,
+    pub(crate) registry: Arc<Registry>,
+    pub(crate) storage: Arc<Storage>,
+    pub(crate) session: Session,
+    pub(crate) clock: Clock,
+    pub(crate) state_memory: GroupMemory,
+    /// For batches until they are committed.
+    pub(crate) append_memory: Peers,
+}
+
+/// For the task that measures the groups' lag and backs up their offsets.
+pub(crate) struct MonitorParts {
+    pub(crate) metadata: MetadataHandle,
+    pub(crate) registry: Arc<Registry>,
+    pub(crate) session: Session,
+    pub(crate) clock: Clock,
+    pub(crate) tier: Option<Arc<BrokerTier>>,
+    pub(crate) forwarding: Option<Arc<Forwarding>>,
+    pub(crate) metrics: GroupMetrics,
+}

@@ -1,0 +1,56 @@
+//! The first start after a restore from a tier commits the groups' offsets.
+
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use headwater_core::group::{Answer, GroupOffsets, Request};
+
+use crate::auth::Principal;
+use crate::facade::Broker;
+use crate::group::{Groups, RESTORED};
+
+/// Commits the offsets that a restore has left, before any client is there.
+pub(super) async fn take_restored(
+    broker: &Broker,
+    coordinators: &Groups,
+    data_dir: &Path,
+) -> anyhow::Result<()> {
+    let path = data_dir.join(RESTORED);
+    let Some(bytes) = read(&path)? else {
+        return Ok(());
+    };
+    let shown = path.display();
+    let groups = GroupOffsets::decode(&bytes).with_context(|| format!("reading {shown}"))?;
+    let count = groups.len();
+    coordinators.set_restoring(true);
+    for GroupOffsets { key, offsets } in groups {
+        let commit = Request::Commit { by: None, offsets };
+        loop {
+            let committed = broker
+                .ask_group(&Principal::operator(), &key, commit.clone())
+                .await;
+            match committed {
+                Ok(Answer::Partitions(_)) => break,
+                Err(error) if error.reason().retry_after().is_some() => {
+                    tracing::info!(%error, group = key.as_str(), "its offsets are committed again");
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
+                other => {
+                    drop(other.with_context(|| format!("restoring the offsets of group {key}"))?)
+                }
+            }
+        }
+    }
+    coordinators.set_restoring(false);
+    tracing::info!(groups = count, "the offsets of groups are restored");
+    std::fs::remove_file(&path).with_context(|| format!("removing {shown}"))
+}
+
+fn read(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {
+    match std::fs::read(path) {
+        Ok(bytes) => Ok(Some(bytes)),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error).with_context(|| format!("reading {}", path.display())),
+    }
+}
