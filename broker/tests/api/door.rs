@@ -268,7 +268,11 @@ async fn a_forwarded_fetch_holds_memory_for_its_answer_from_the_start() {
         .unwrap();
     let mut kafka = Client::connect(&brokers[0]).await;
     let mut waits = tokio::spawn(async move { fetch(&mut kafka, topic, 0, 30_000).await });
-    while door.memory.answers.used_bytes() < 1 << 20 {
+    let held_bytes = || {
+        door.refresh_metrics();
+        brokers[0].broker.metrics().fetch_in_flight_bytes.get()
+    };
+    while held_bytes() < 1 << 20 {
         let ended = tokio::time::timeout(Duration::from_millis(10), &mut waits).await;
         assert!(ended.is_err(), "it held nothing while it waited");
     }

@@ -162,3 +162,11 @@ fn topic_create_follows_the_brokers_partition_count() {
         .exits(0)
         .says("with 2 partitions");
 }
+
+#[test]
+fn a_topic_without_a_partition_count_gets_the_brokers_default() {
+    Broker::start()
+        .run(&["topic", "create", "orders"])
+        .exits(0)
+        .says("created with 1 partition");
+}

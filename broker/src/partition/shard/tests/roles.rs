@@ -156,11 +156,11 @@ fn a_response_for_a_closed_replica_gives_its_memory_back() {
     bench.shard.send(Message::Close { key, done });
     closed.blocking_recv().unwrap();
 
-    let responses = Arc::new(tokio::sync::Semaphore::new(1));
-    let memory = Arc::new(responses.clone().try_acquire_owned().unwrap());
+    let responses = Arc::new(tokio::sync::Semaphore::new(2));
+    let memory = Arc::new([(); 2].map(|()| responses.clone().try_acquire_owned().unwrap()));
     let input = Input::Tick;
     bench.shard.send(Message::Replicate { key, input, memory });
     WAIT.until_blocking("the memory is free", || {
-        responses.try_acquire().ok().map(drop)
+        responses.try_acquire_many(2).ok().map(drop)
     });
 }
