@@ -71,11 +71,13 @@ log:
   level: info,headwater_log=debug  # broker.yaml:7
 
 # Memory: 1024.0 MiB (/sys/fs/cgroup/memory.max)
-#       32.0 MiB  the process itself
+#       24.0 MiB  the process itself
 #       78.1 MiB  partitions
 #       62.5 MiB  idle connections
 #        0.0 MiB  the tier
 #      192.8 MiB  produce in flight
 #       64.3 MiB  the cluster's own requests
 #      273.0 MiB  fetch in flight
-#      321.4 MiB  page cache
+#       44.2 MiB  followers' fetch buffers
+#      124.5 MiB  consumer groups
+#      160.7 MiB  page cache
