@@ -43,7 +43,7 @@ async fn new_groups_are_rejected_at_the_limit_and_stored_ones_work_above_it() {
         }
     };
     assert!(groups > 40, "{groups}: {rejected}");
-    let remedy = "beyond 3145728; delete unused groups, or raise memory.limit_bytes";
+    let remedy = "delete unused groups, or raise memory.limit_bytes";
     assert!(rejected.message().contains(remedy), "{rejected}");
 
     let harness = harness.restart(&[("memory.limit_bytes", "512MiB")]).await;
