@@ -12,6 +12,10 @@ lint:
     COMMENT_ONEOF: [proto/headwater/storage]
     # Released data gives these enums a meaningful zero.
     ENUM_ZERO_VALUE_SUFFIX: [proto/headwater/storage/metadata]
+    # Internal messages have comments only where a name is not enough.
+    COMMENTS:
+      - proto/headwater/internal/v1/forward_append.proto
+      - proto/headwater/internal/v1/forward_group.proto
 breaking:
   use:
     - FILE

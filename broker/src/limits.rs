@@ -193,6 +193,8 @@ pub const REPLICATION_PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// What one answer to what was handed on to another broker carries: members of groups with what they say of themselves.
 pub const FORWARD_ANSWER_BYTES_MAX: usize = 64 << 20;
+/// Fits a classic group's 6 MiB of assignments even in the legacy JSON encoding, which needs up to four bytes for one.
+pub const FORWARD_GROUP_REQUEST_BYTES_MAX: usize = 32 << 20;
 /// How long a stream waits for a partition's next leader before it says that there is none, and how often it looks. An
 /// election takes some seconds.
 pub const LEADER_WAIT: Duration = Duration::from_secs(15);

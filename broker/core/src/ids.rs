@@ -2,7 +2,6 @@
 //!
 //! Those that are persisted are frozen: their width and meaning never change.
 
-use serde::{Deserialize, Serialize};
 use std::fmt;
 
 use headwater_log::PartitionKey;
@@ -11,7 +10,7 @@ use uuid::Uuid;
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident, $inner:ty) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
         pub struct $name(pub $inner);
 
         impl fmt::Display for $name {

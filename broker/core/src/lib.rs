@@ -27,4 +27,3 @@ pub mod quorum;
 pub mod reason;
 pub mod replica;
 pub mod role;
-mod travel;

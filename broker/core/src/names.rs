@@ -4,7 +4,6 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::limits::{NAME_BYTES_MAX, NAMESPACE_BYTES_MAX};
-use crate::travel::as_text;
 
 /// Names that begin so are the cluster's own. All others are free: schema registries and consoles
 /// keep their data in topics such as `_schemas`.
@@ -104,10 +103,6 @@ name! {
 name! {
     /// The name under which a producer keeps its identity, `namespace/name`. Cheap to clone.
     ProducerName, counts_namespace: true
-}
-
-as_text! {
-    TopicName, |text: &str| TopicName::parse(text, "");
 }
 
 impl TopicName {

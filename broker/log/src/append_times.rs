@@ -4,7 +4,6 @@ use crate::checksum::crc32c;
 use crate::files::Fields;
 use crate::limits::{APPEND_MARK_MS_MIN, APPEND_MARKS_MAX};
 use headwater_record::Offset;
-use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -12,7 +11,7 @@ use std::sync::Arc;
 const ENTRY_BYTES: usize = 20;
 
 /// Where and when a batch was appended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appended {
     /// Offset of the first record.
     pub base_offset: Offset,

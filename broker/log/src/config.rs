@@ -1,12 +1,11 @@
 //! What a log is told: its key, its settings, the clocks.
 
-use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::limits::RETENTION_ROLL_MS_MIN;
 
 /// Names a partition for ever: topic ids are never reused.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct PartitionKey {
     /// Id of the topic.
     pub topic: Uuid,

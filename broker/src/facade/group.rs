@@ -111,7 +111,7 @@ impl Broker {
             }
             (Some(leader), Some(forwarding)) if !principal.is_direct() => {
                 forwarding
-                    .ask_coordinator(leader, partition, &question)
+                    .ask_coordinator(leader, partition, question)
                     .await
             }
             (Some(leader), _) => {

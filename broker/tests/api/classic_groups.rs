@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_broker::auth::{Action, Principal};
 use headwater_broker::facade::{Broker, ClassicJoin};
 use headwater_core::group::classic::{Assigned, Caller, Join, Joined, Protocol, Sync};
+use headwater_core::group::limits::CLASSIC_ASSIGNMENTS_BYTES_MAX;
 use headwater_core::group::{
     Client, CommittedOffset, GroupKey, GroupKind, GroupState, Progress, Subscription,
 };
@@ -239,4 +240,33 @@ async fn a_broker_that_stops_does_not_wait_for_members() {
     drop(listener);
     harness.broker.stop().await.unwrap();
     assert_eq!(waits.await.unwrap(), Err(Reason::Draining));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_largest_assignment_is_forwarded_to_the_coordinator_and_back() {
+    let brokers = super::door::three().await;
+    let mut listeners: Vec<_> = brokers.iter().map(Listener::of).collect();
+    let joined = listeners[0].join(join("large")).await;
+    listeners.retain(|it| {
+        let coordinator = it.broker.coordinator_of(&it.group);
+        coordinator != Some(it.broker.identity.broker_id)
+    });
+    let Listener {
+        broker,
+        principal,
+        group,
+    } = &listeners[0];
+    let assignment = Bytes::from(vec![0xff; CLASSIC_ASSIGNMENTS_BYTES_MAX - 1_024]);
+    let assigned = Assigned {
+        bytes: assignment.clone(),
+        partitions: Vec::new(),
+    };
+    let sync = Sync {
+        by: caller(&joined),
+        protocol_type: None,
+        protocol: None,
+        assignments: vec![(joined.member.clone(), assigned)],
+    };
+    let synced = broker.sync_classic(principal, group, sync).await.unwrap();
+    assert!(synced.assignment == assignment, "the assignment differs");
 }

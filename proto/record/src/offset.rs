@@ -1,10 +1,9 @@
 //! Places in a partition and numbers of leaderships.
 
-use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// Place of a record in a partition, dense from 0; at most `i64::MAX`, because the wire is signed.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Offset(u64);
 
 impl Offset {
@@ -66,9 +65,7 @@ impl fmt::Debug for Offset {
 }
 
 /// Number of a leadership of a partition. Every stored batch carries it.
-#[derive(
-    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
-)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct LeaderEpoch(pub u32);
 
 impl LeaderEpoch {

@@ -676,6 +676,9 @@ pub mod broker_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// A case of a `oneof` that carries no data.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Empty {}
 /// Request for `ResolveLostObjects`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResolveLostObjectsRequest {
@@ -997,6 +1000,1551 @@ pub mod finding_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// The conditions under which a forwarded batch is appended and acknowledged.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendOptions {
+    #[prost(enumeration = "AppendAcks", tag = "1")]
+    pub acks: i32,
+    /// The batch is appended only if the log ends at this offset.
+    #[prost(uint64, optional, tag = "2")]
+    pub expected_offset: ::core::option::Option<u64>,
+    /// Absent for a batch outside a produce stream.
+    #[prost(message, optional, tag = "3")]
+    pub order: ::core::option::Option<StreamOrder>,
+    #[prost(message, optional, tag = "4")]
+    pub duplicate_match: ::core::option::Option<DuplicateMatch>,
+    #[prost(enumeration = "PipelinePosition", tag = "5")]
+    pub pipeline: i32,
+}
+/// A batch is appended only if the previous position of the same window was.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StreamOrder {
+    /// Unique within the forwarding broker's process.
+    #[prost(uint64, tag = "1")]
+    pub stream: u64,
+    #[prost(uint32, tag = "2")]
+    pub window: u32,
+    #[prost(uint64, tag = "3")]
+    pub position: u64,
+}
+/// The test that recognises a batch with a known sequence as a retry.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DuplicateMatch {
+    #[prost(oneof = "duplicate_match::Kind", tags = "1, 2, 3")]
+    pub kind: ::core::option::Option<duplicate_match::Kind>,
+}
+/// Nested message and enum types in `DuplicateMatch`.
+pub mod duplicate_match {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Bytes(super::Empty),
+        /// The records match, apart from this timestamp, which the broker gave to records without one.
+        #[prost(int64, tag = "2")]
+        RecordsExceptTimestampMs(i64),
+        #[prost(message, tag = "3")]
+        Sequences(super::Empty),
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendResult {
+    #[prost(oneof = "append_result::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<append_result::Kind>,
+}
+/// Nested message and enum types in `AppendResult`.
+pub mod append_result {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Success(super::AppendSuccess),
+        #[prost(message, tag = "2")]
+        Error(super::AppendError),
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendSuccess {
+    #[prost(oneof = "append_success::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<append_success::Kind>,
+}
+/// Nested message and enum types in `AppendSuccess`.
+pub mod append_success {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Appended {
+        #[prost(message, optional, tag = "1")]
+        pub batch: ::core::option::Option<super::AppendedBatch>,
+        /// An earlier attempt had stored the batch.
+        #[prost(bool, tag = "2")]
+        pub duplicate: bool,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Appended(Appended),
+        /// The log start offset after a deletion of records.
+        #[prost(uint64, tag = "2")]
+        LogStartOffset(u64),
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendedBatch {
+    #[prost(uint64, tag = "1")]
+    pub base_offset: u64,
+    #[prost(uint64, tag = "2")]
+    pub last_offset: u64,
+    #[prost(int64, tag = "3")]
+    pub append_time_ms: i64,
+}
+/// The batch was not stored, unless the error is `outcome_unknown`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendError {
+    #[prost(
+        oneof = "append_error::Kind",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19"
+    )]
+    pub kind: ::core::option::Option<append_error::Kind>,
+}
+/// Nested message and enum types in `AppendError`.
+pub mod append_error {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct TooLarge {
+        #[prost(uint64, tag = "1")]
+        pub bytes: u64,
+        #[prost(uint64, tag = "2")]
+        pub bytes_max: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct InvalidTimestamp {
+        #[prost(int64, tag = "1")]
+        pub timestamp_ms: i64,
+        /// The topic's limit for the difference from the broker's clock.
+        #[prost(uint64, tag = "2")]
+        pub difference_ms_max: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct OffsetMismatch {
+        #[prost(uint64, tag = "1")]
+        pub expected: u64,
+        #[prost(uint64, tag = "2")]
+        pub actual: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct ProducerFenced {
+        #[prost(int32, tag = "1")]
+        pub current_epoch: i32,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct OutOfOrderSequence {
+        #[prost(int32, tag = "1")]
+        pub expected: i32,
+        #[prost(int32, tag = "2")]
+        pub actual: i32,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct SequenceReused {
+        #[prost(int32, tag = "1")]
+        pub base_sequence: i32,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct LimitExceeded {
+        #[prost(uint64, tag = "1")]
+        pub max: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct NotEnoughReplicas {
+        #[prost(uint64, tag = "1")]
+        pub in_sync: u64,
+        #[prost(uint64, tag = "2")]
+        pub min_in_sync: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct AboveHighWatermark {
+        #[prost(uint64, tag = "1")]
+        pub offset: u64,
+        #[prost(uint64, tag = "2")]
+        pub high_watermark: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        NotLeader(super::Empty),
+        #[prost(message, tag = "2")]
+        TooLarge(TooLarge),
+        #[prost(message, tag = "3")]
+        ControlBatch(super::Empty),
+        #[prost(message, tag = "4")]
+        Transactional(super::Empty),
+        #[prost(message, tag = "5")]
+        TimestampTooNew(InvalidTimestamp),
+        #[prost(message, tag = "6")]
+        TimestampTooOld(InvalidTimestamp),
+        #[prost(message, tag = "7")]
+        OffsetMismatch(OffsetMismatch),
+        #[prost(message, tag = "8")]
+        OrderBroken(super::Empty),
+        #[prost(message, tag = "9")]
+        ProducerFenced(ProducerFenced),
+        #[prost(message, tag = "10")]
+        OutOfOrderSequence(OutOfOrderSequence),
+        #[prost(message, tag = "11")]
+        SequenceReused(SequenceReused),
+        #[prost(message, tag = "12")]
+        UnknownProducer(super::Empty),
+        #[prost(message, tag = "13")]
+        TooManyProducers(LimitExceeded),
+        #[prost(message, tag = "14")]
+        TooManyUnacknowledged(LimitExceeded),
+        #[prost(message, tag = "15")]
+        NotEnoughReplicas(NotEnoughReplicas),
+        #[prost(message, tag = "16")]
+        StorageFull(super::Empty),
+        #[prost(message, tag = "17")]
+        AboveHighWatermark(AboveHighWatermark),
+        #[prost(message, tag = "18")]
+        StorageFailed(super::Empty),
+        #[prost(message, tag = "19")]
+        OutcomeUnknown(super::Empty),
+    }
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum AppendAcks {
+    Unspecified = 0,
+    None = 1,
+    Leader = 2,
+    All = 3,
+}
+impl AppendAcks {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "APPEND_ACKS_UNSPECIFIED",
+            Self::None => "APPEND_ACKS_NONE",
+            Self::Leader => "APPEND_ACKS_LEADER",
+            Self::All => "APPEND_ACKS_ALL",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "APPEND_ACKS_UNSPECIFIED" => Some(Self::Unspecified),
+            "APPEND_ACKS_NONE" => Some(Self::None),
+            "APPEND_ACKS_LEADER" => Some(Self::Leader),
+            "APPEND_ACKS_ALL" => Some(Self::All),
+            _ => None,
+        }
+    }
+}
+/// The position of a batch among its producer's unacknowledged batches on a Kafka connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum PipelinePosition {
+    /// The batch came through gRPC.
+    Unspecified = 0,
+    Later = 1,
+    First = 2,
+    Resent = 3,
+}
+impl PipelinePosition {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "PIPELINE_POSITION_UNSPECIFIED",
+            Self::Later => "PIPELINE_POSITION_LATER",
+            Self::First => "PIPELINE_POSITION_FIRST",
+            Self::Resent => "PIPELINE_POSITION_RESENT",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "PIPELINE_POSITION_UNSPECIFIED" => Some(Self::Unspecified),
+            "PIPELINE_POSITION_LATER" => Some(Self::Later),
+            "PIPELINE_POSITION_FIRST" => Some(Self::First),
+            "PIPELINE_POSITION_RESENT" => Some(Self::Resent),
+            _ => None,
+        }
+    }
+}
+/// Identifies a partition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReplicaKey {
+    /// The topic's UUID, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub topic_id: ::prost::bytes::Bytes,
+    /// The partition's index.
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+}
+/// Asks for all replicas.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DescribeLogDirRequest {}
+/// A data directory.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DescribeLogDirResponse {
+    /// Its path on the broker.
+    #[prost(string, tag = "1")]
+    pub path: ::prost::alloc::string::String,
+    /// The size of its file system.
+    #[prost(uint64, tag = "2")]
+    pub total_bytes: u64,
+    /// The free space of its file system.
+    #[prost(uint64, tag = "3")]
+    pub free_bytes: u64,
+    /// Every open replica.
+    #[prost(message, repeated, tag = "4")]
+    pub replicas: ::prost::alloc::vec::Vec<ReplicaSize>,
+}
+/// The local size of a replica.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReplicaSize {
+    /// The partition.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ReplicaKey>,
+    /// Excludes segments that are only in the tier.
+    #[prost(uint64, tag = "2")]
+    pub size_bytes: u64,
+}
+/// Names the replica.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListProducersRequest {
+    /// The partition.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ReplicaKey>,
+}
+/// The producer state of a replica.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListProducersResponse {
+    /// In no particular order.
+    #[prost(message, repeated, tag = "1")]
+    pub producers: ::prost::alloc::vec::Vec<ActiveProducer>,
+}
+/// A producer and its last batch.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ActiveProducer {
+    /// The producer id.
+    #[prost(int64, tag = "1")]
+    pub id: i64,
+    /// The producer epoch.
+    #[prost(int32, tag = "2")]
+    pub epoch: i32,
+    /// The sequence of its last record.
+    #[prost(int32, tag = "3")]
+    pub last_sequence: i32,
+    /// The append time of its last batch, in milliseconds since the epoch.
+    #[prost(int64, tag = "4")]
+    pub append_time_ms: i64,
+}
+/// Generated client implementations.
+pub mod replica_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Reports on a broker's replicas, for Kafka clients that reach the cluster through one address. Served on the internal
+    /// listener only.
+    #[derive(Debug, Clone)]
+    pub struct ReplicaServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl ReplicaServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> ReplicaServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> ReplicaServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            ReplicaServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Returns the data directory and the size of each replica in it.
+        pub async fn describe_log_dir(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DescribeLogDirRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeLogDirResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.ReplicaService/DescribeLogDir",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.internal.v1.ReplicaService",
+                        "DescribeLogDir",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the idempotent producers that one replica knows.
+        pub async fn list_producers(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListProducersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListProducersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.ReplicaService/ListProducers",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.internal.v1.ReplicaService",
+                        "ListProducers",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod replica_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with ReplicaServiceServer.
+    #[async_trait]
+    pub trait ReplicaService: std::marker::Send + std::marker::Sync + 'static {
+        /// Returns the data directory and the size of each replica in it.
+        async fn describe_log_dir(
+            &self,
+            request: tonic::Request<super::DescribeLogDirRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeLogDirResponse>,
+            tonic::Status,
+        >;
+        /// Returns the idempotent producers that one replica knows.
+        async fn list_producers(
+            &self,
+            request: tonic::Request<super::ListProducersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListProducersResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Reports on a broker's replicas, for Kafka clients that reach the cluster through one address. Served on the internal
+    /// listener only.
+    #[derive(Debug)]
+    pub struct ReplicaServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> ReplicaServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for ReplicaServiceServer<T>
+    where
+        T: ReplicaService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.internal.v1.ReplicaService/DescribeLogDir" => {
+                    #[allow(non_camel_case_types)]
+                    struct DescribeLogDirSvc<T: ReplicaService>(pub Arc<T>);
+                    impl<
+                        T: ReplicaService,
+                    > tonic::server::UnaryService<super::DescribeLogDirRequest>
+                    for DescribeLogDirSvc<T> {
+                        type Response = super::DescribeLogDirResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::DescribeLogDirRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ReplicaService>::describe_log_dir(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = DescribeLogDirSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.internal.v1.ReplicaService/ListProducers" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListProducersSvc<T: ReplicaService>(pub Arc<T>);
+                    impl<
+                        T: ReplicaService,
+                    > tonic::server::UnaryService<super::ListProducersRequest>
+                    for ListProducersSvc<T> {
+                        type Response = super::ListProducersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListProducersRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ReplicaService>::list_producers(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListProducersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for ReplicaServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.internal.v1.ReplicaService";
+    impl<T> tonic::server::NamedService for ReplicaServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CoordinatorRequest {
+    #[prost(oneof = "coordinator_request::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<coordinator_request::Kind>,
+}
+/// Nested message and enum types in `CoordinatorRequest`.
+pub mod coordinator_request {
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Group {
+        #[prost(string, tag = "1")]
+        pub group: ::prost::alloc::string::String,
+        #[prost(message, optional, tag = "2")]
+        pub request: ::core::option::Option<super::GroupRequest>,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct List {
+        #[prost(string, optional, tag = "1")]
+        pub namespace: ::core::option::Option<::prost::alloc::string::String>,
+        /// The last group of the previous page.
+        #[prost(string, optional, tag = "2")]
+        pub after: ::core::option::Option<::prost::alloc::string::String>,
+        #[prost(uint64, tag = "3")]
+        pub limit: u64,
+    }
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Group(Group),
+        #[prost(message, tag = "2")]
+        List(List),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CoordinatorResult {
+    #[prost(oneof = "coordinator_result::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<coordinator_result::Kind>,
+}
+/// Nested message and enum types in `CoordinatorResult`.
+pub mod coordinator_result {
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Response(super::GroupResponse),
+        #[prost(message, tag = "2")]
+        Error(super::GroupError),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GroupRequest {
+    #[prost(oneof = "group_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
+    pub kind: ::core::option::Option<group_request::Kind>,
+}
+/// Nested message and enum types in `GroupRequest`.
+pub mod group_request {
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Commit {
+        /// Absent for an administrator's commit, which needs an empty group.
+        #[prost(message, optional, tag = "1")]
+        pub member: ::core::option::Option<super::ConsumerIdentity>,
+        #[prost(message, repeated, tag = "2")]
+        pub offsets: ::prost::alloc::vec::Vec<super::PartitionOffset>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct FetchOffsets {
+        /// Absent for all partitions that have an offset.
+        #[prost(message, optional, tag = "1")]
+        pub partitions: ::core::option::Option<super::PartitionList>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Join(super::ConsumerJoin),
+        #[prost(message, tag = "2")]
+        Heartbeat(super::ConsumerIdentity),
+        #[prost(message, tag = "3")]
+        Leave(super::ConsumerIdentity),
+        #[prost(message, tag = "4")]
+        Commit(Commit),
+        #[prost(message, tag = "5")]
+        FetchOffsets(FetchOffsets),
+        #[prost(message, tag = "6")]
+        DeleteOffsets(super::PartitionList),
+        #[prost(message, tag = "7")]
+        Classic(super::ClassicRequest),
+        #[prost(message, tag = "8")]
+        Describe(super::Empty),
+        #[prost(message, tag = "9")]
+        Delete(super::Empty),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GroupResponse {
+    #[prost(oneof = "group_response::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
+    pub kind: ::core::option::Option<group_response::Kind>,
+}
+/// Nested message and enum types in `GroupResponse`.
+pub mod group_response {
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Joined {
+        #[prost(uint64, tag = "1")]
+        pub join_epoch: u64,
+        #[prost(message, optional, tag = "2")]
+        pub assignment: ::core::option::Option<super::ConsumerAssignment>,
+        /// Partitions that the member has owned without interruption since the epoch of its request.
+        #[prost(message, repeated, tag = "3")]
+        pub retained: ::prost::alloc::vec::Vec<super::ReplicaKey>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Heartbeat {
+        /// Absent if the member has the latest assignment.
+        #[prost(message, optional, tag = "1")]
+        pub assignment: ::core::option::Option<super::ConsumerAssignment>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Offsets {
+        #[prost(message, repeated, tag = "1")]
+        pub partitions: ::prost::alloc::vec::Vec<super::PartitionProgress>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Groups {
+        #[prost(message, repeated, tag = "1")]
+        pub groups: ::prost::alloc::vec::Vec<super::GroupDescription>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Joined(Joined),
+        #[prost(message, tag = "2")]
+        Heartbeat(Heartbeat),
+        #[prost(message, tag = "3")]
+        Done(super::Empty),
+        #[prost(message, tag = "4")]
+        Partitions(super::EntryResults),
+        #[prost(message, tag = "5")]
+        Offsets(Offsets),
+        #[prost(message, tag = "6")]
+        Group(super::GroupDescription),
+        #[prost(message, tag = "7")]
+        Groups(Groups),
+        #[prost(message, tag = "8")]
+        Classic(super::ClassicResponse),
+    }
+}
+/// One result for each partition or member of the request, in its order.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EntryResults {
+    #[prost(message, repeated, tag = "1")]
+    pub results: ::prost::alloc::vec::Vec<EntryResult>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EntryResult {
+    #[prost(oneof = "entry_result::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<entry_result::Kind>,
+}
+/// Nested message and enum types in `EntryResult`.
+pub mod entry_result {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Success(super::Empty),
+        #[prost(message, tag = "2")]
+        Error(super::GroupError),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PartitionList {
+    #[prost(message, repeated, tag = "1")]
+    pub partitions: ::prost::alloc::vec::Vec<ReplicaKey>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PartitionOffset {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(message, optional, tag = "2")]
+    pub offset: ::core::option::Option<CommittedOffset>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CommittedOffset {
+    #[prost(uint64, tag = "1")]
+    pub offset: u64,
+    #[prost(uint32, optional, tag = "2")]
+    pub leader_epoch: ::core::option::Option<u32>,
+    #[prost(string, tag = "3")]
+    pub metadata: ::prost::alloc::string::String,
+    /// A negative number that a Kafka client committed. `offset` is then 0.
+    #[prost(int64, optional, tag = "4")]
+    pub sentinel: ::core::option::Option<i64>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PartitionProgress {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(message, optional, tag = "2")]
+    pub progress: ::core::option::Option<GroupProgress>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GroupProgress {
+    #[prost(oneof = "group_progress::Kind", tags = "1, 2, 3")]
+    pub kind: ::core::option::Option<group_progress::Kind>,
+}
+/// Nested message and enum types in `GroupProgress`.
+pub mod group_progress {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Committed(super::CommittedOffset),
+        /// The consumer's reset policy applies.
+        #[prost(message, tag = "2")]
+        NoOffset(super::Empty),
+        /// The partition was added after the group began to read its topic, so it is read from the start.
+        #[prost(message, tag = "3")]
+        NewPartition(super::Empty),
+    }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GroupClient {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub address: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GroupSubscription {
+    #[prost(string, repeated, tag = "1")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    #[prost(string, optional, tag = "2")]
+    pub pattern: ::core::option::Option<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConsumerJoin {
+    #[prost(string, tag = "1")]
+    pub member_id: ::prost::alloc::string::String,
+    /// The latest assignment that the member has acknowledged; 0 for a new member.
+    #[prost(uint64, tag = "2")]
+    pub epoch: u64,
+    #[prost(string, optional, tag = "3")]
+    pub instance_id: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(message, optional, tag = "4")]
+    pub client: ::core::option::Option<GroupClient>,
+    #[prost(message, optional, tag = "5")]
+    pub subscription: ::core::option::Option<GroupSubscription>,
+    #[prost(enumeration = "GroupAssignor", tag = "6")]
+    pub assignor: i32,
+    #[prost(uint32, tag = "7")]
+    pub session_timeout_ms: u32,
+    #[prost(uint32, tag = "8")]
+    pub rebalance_timeout_ms: u32,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConsumerIdentity {
+    #[prost(string, tag = "1")]
+    pub member_id: ::prost::alloc::string::String,
+    #[prost(string, optional, tag = "2")]
+    pub instance_id: ::core::option::Option<::prost::alloc::string::String>,
+    /// Distinguishes the member's current connection from earlier ones.
+    #[prost(uint64, tag = "3")]
+    pub join_epoch: u64,
+    /// The latest assignment that the member has acknowledged.
+    #[prost(uint64, tag = "4")]
+    pub epoch: u64,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ConsumerAssignment {
+    #[prost(uint64, tag = "1")]
+    pub epoch: u64,
+    #[prost(message, repeated, tag = "2")]
+    pub partitions: ::prost::alloc::vec::Vec<ReplicaKey>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClassicRequest {
+    #[prost(oneof = "classic_request::Kind", tags = "1, 2, 3, 4, 5")]
+    pub kind: ::core::option::Option<classic_request::Kind>,
+}
+/// Nested message and enum types in `ClassicRequest`.
+pub mod classic_request {
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Join {
+        #[prost(message, optional, tag = "1")]
+        pub join: ::core::option::Option<super::ClassicJoin>,
+        /// Used if the member has no id yet.
+        #[prost(string, tag = "2")]
+        pub new_member_id: ::prost::alloc::string::String,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Leave {
+        #[prost(message, repeated, tag = "1")]
+        pub members: ::prost::alloc::vec::Vec<super::ClassicLeave>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Commit {
+        #[prost(message, optional, tag = "1")]
+        pub member: ::core::option::Option<super::ClassicIdentity>,
+        #[prost(message, repeated, tag = "2")]
+        pub offsets: ::prost::alloc::vec::Vec<super::PartitionOffset>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Join(Join),
+        #[prost(message, tag = "2")]
+        Sync(super::ClassicSync),
+        #[prost(message, tag = "3")]
+        Heartbeat(super::ClassicIdentity),
+        #[prost(message, tag = "4")]
+        Leave(Leave),
+        #[prost(message, tag = "5")]
+        Commit(Commit),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClassicResponse {
+    #[prost(oneof = "classic_response::Kind", tags = "1, 2, 3, 4, 5, 6")]
+    pub kind: ::core::option::Option<classic_response::Kind>,
+}
+/// Nested message and enum types in `ClassicResponse`.
+pub mod classic_response {
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        /// The member must join again with this id.
+        #[prost(string, tag = "1")]
+        MemberIdRequired(::prost::alloc::string::String),
+        #[prost(message, tag = "2")]
+        Joined(super::ClassicJoined),
+        #[prost(message, tag = "3")]
+        Synced(super::ClassicSynced),
+        #[prost(message, tag = "4")]
+        Done(super::Empty),
+        #[prost(message, tag = "5")]
+        Left(super::EntryResults),
+        #[prost(message, tag = "6")]
+        Committed(super::EntryResults),
+    }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClassicIdentity {
+    #[prost(string, tag = "1")]
+    pub member_id: ::prost::alloc::string::String,
+    #[prost(string, optional, tag = "2")]
+    pub instance_id: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(int32, tag = "3")]
+    pub generation: i32,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClassicJoin {
+    #[prost(string, optional, tag = "1")]
+    pub member_id: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(string, optional, tag = "2")]
+    pub instance_id: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(message, optional, tag = "3")]
+    pub client: ::core::option::Option<GroupClient>,
+    #[prost(uint32, tag = "4")]
+    pub session_timeout_ms: u32,
+    #[prost(uint32, tag = "5")]
+    pub rebalance_timeout_ms: u32,
+    #[prost(string, tag = "6")]
+    pub protocol_type: ::prost::alloc::string::String,
+    /// In order of preference.
+    #[prost(message, repeated, tag = "7")]
+    pub protocols: ::prost::alloc::vec::Vec<ClassicProtocol>,
+    /// The topics in the protocols' metadata, if the forwarding broker could parse it.
+    #[prost(message, optional, tag = "8")]
+    pub subscription: ::core::option::Option<GroupSubscription>,
+    /// KIP-394.
+    #[prost(bool, tag = "9")]
+    pub requires_known_member_id: bool,
+    /// KIP-814.
+    #[prost(bool, tag = "10")]
+    pub supports_skip_assignment: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClassicProtocol {
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub metadata: ::prost::bytes::Bytes,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClassicJoined {
+    #[prost(string, tag = "1")]
+    pub member_id: ::prost::alloc::string::String,
+    #[prost(int32, tag = "2")]
+    pub generation: i32,
+    #[prost(string, tag = "3")]
+    pub protocol_type: ::prost::alloc::string::String,
+    #[prost(string, tag = "4")]
+    pub protocol: ::prost::alloc::string::String,
+    #[prost(string, tag = "5")]
+    pub leader_id: ::prost::alloc::string::String,
+    #[prost(bool, tag = "6")]
+    pub skip_assignment: bool,
+    /// Empty for members other than the leader.
+    #[prost(message, repeated, tag = "7")]
+    pub members: ::prost::alloc::vec::Vec<ClassicMember>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClassicMember {
+    #[prost(string, tag = "1")]
+    pub member_id: ::prost::alloc::string::String,
+    #[prost(string, optional, tag = "2")]
+    pub instance_id: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(bytes = "bytes", tag = "3")]
+    pub metadata: ::prost::bytes::Bytes,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClassicSync {
+    #[prost(message, optional, tag = "1")]
+    pub member: ::core::option::Option<ClassicIdentity>,
+    #[prost(string, optional, tag = "2")]
+    pub protocol_type: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(string, optional, tag = "3")]
+    pub protocol: ::core::option::Option<::prost::alloc::string::String>,
+    /// Empty for members other than the leader.
+    #[prost(message, repeated, tag = "4")]
+    pub assignments: ::prost::alloc::vec::Vec<ClassicMemberAssignment>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClassicMemberAssignment {
+    #[prost(string, tag = "1")]
+    pub member_id: ::prost::alloc::string::String,
+    #[prost(message, optional, tag = "2")]
+    pub assignment: ::core::option::Option<ClassicAssignment>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClassicAssignment {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub data: ::prost::bytes::Bytes,
+    /// The partitions in `data`, if the forwarding broker could parse it.
+    #[prost(message, repeated, tag = "2")]
+    pub partitions: ::prost::alloc::vec::Vec<ReplicaKey>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClassicSynced {
+    #[prost(string, tag = "1")]
+    pub protocol_type: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub protocol: ::prost::alloc::string::String,
+    #[prost(bytes = "bytes", tag = "3")]
+    pub assignment: ::prost::bytes::Bytes,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClassicLeave {
+    #[prost(oneof = "classic_leave::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<classic_leave::Kind>,
+}
+/// Nested message and enum types in `ClassicLeave`.
+pub mod classic_leave {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Member {
+        #[prost(string, tag = "1")]
+        pub member_id: ::prost::alloc::string::String,
+        #[prost(string, optional, tag = "2")]
+        pub instance_id: ::core::option::Option<::prost::alloc::string::String>,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Member(Member),
+        /// An administrator removes the static member.
+        #[prost(string, tag = "2")]
+        InstanceId(::prost::alloc::string::String),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GroupDescription {
+    #[prost(message, optional, tag = "1")]
+    pub summary: ::core::option::Option<GroupSummary>,
+    #[prost(message, repeated, tag = "2")]
+    pub members: ::prost::alloc::vec::Vec<MemberDescription>,
+    #[prost(message, repeated, tag = "3")]
+    pub offsets: ::prost::alloc::vec::Vec<PartitionOffset>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GroupSummary {
+    #[prost(string, tag = "1")]
+    pub group: ::prost::alloc::string::String,
+    #[prost(enumeration = "GroupType", tag = "2")]
+    pub group_type: i32,
+    #[prost(enumeration = "GroupState", tag = "3")]
+    pub state: i32,
+    #[prost(uint64, tag = "4")]
+    pub epoch: u64,
+    #[prost(enumeration = "GroupAssignor", tag = "5")]
+    pub assignor: i32,
+    #[prost(uint64, tag = "6")]
+    pub member_count: u64,
+    /// Milliseconds since the Unix epoch.
+    #[prost(int64, optional, tag = "7")]
+    pub empty_since_ms: ::core::option::Option<i64>,
+    /// Only for a classic group with members.
+    #[prost(message, optional, tag = "8")]
+    pub protocol: ::core::option::Option<SelectedProtocol>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SelectedProtocol {
+    #[prost(string, tag = "1")]
+    pub protocol_type: ::prost::alloc::string::String,
+    /// Empty before the first generation.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MemberDescription {
+    #[prost(string, tag = "1")]
+    pub member_id: ::prost::alloc::string::String,
+    #[prost(string, optional, tag = "2")]
+    pub instance_id: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(message, optional, tag = "3")]
+    pub client: ::core::option::Option<GroupClient>,
+    #[prost(message, optional, tag = "4")]
+    pub subscription: ::core::option::Option<GroupSubscription>,
+    #[prost(uint32, tag = "5")]
+    pub session_timeout_ms: u32,
+    #[prost(uint32, tag = "6")]
+    pub rebalance_timeout_ms: u32,
+    #[prost(uint64, tag = "7")]
+    pub epoch: u64,
+    #[prost(message, repeated, tag = "8")]
+    pub assigned: ::prost::alloc::vec::Vec<ReplicaKey>,
+    #[prost(message, repeated, tag = "9")]
+    pub revoking: ::prost::alloc::vec::Vec<ReplicaKey>,
+    /// Only in a classic group.
+    #[prost(message, optional, tag = "10")]
+    pub classic: ::core::option::Option<ClassicMemberData>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClassicMemberData {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub metadata: ::prost::bytes::Bytes,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub assignment: ::prost::bytes::Bytes,
+}
+/// The request changed nothing, unless the error is `not_coordinator`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GroupError {
+    #[prost(
+        oneof = "group_error::Kind",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25"
+    )]
+    pub kind: ::core::option::Option<group_error::Kind>,
+}
+/// Nested message and enum types in `GroupError`.
+pub mod group_error {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Group {
+        #[prost(string, tag = "1")]
+        pub group: ::prost::alloc::string::String,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Size {
+        #[prost(uint64, tag = "1")]
+        pub bytes: u64,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct UnknownMember {
+        #[prost(string, tag = "1")]
+        pub group: ::prost::alloc::string::String,
+        #[prost(string, tag = "2")]
+        pub member_id: ::prost::alloc::string::String,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct StaleConnection {
+        #[prost(string, tag = "1")]
+        pub member_id: ::prost::alloc::string::String,
+        #[prost(uint64, tag = "2")]
+        pub join_epoch: u64,
+        #[prost(uint64, tag = "3")]
+        pub current_join_epoch: u64,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct FencedInstance {
+        #[prost(string, tag = "1")]
+        pub instance_id: ::prost::alloc::string::String,
+        #[prost(string, tag = "2")]
+        pub current_member_id: ::prost::alloc::string::String,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct StaleEpoch {
+        #[prost(string, tag = "1")]
+        pub topic: ::prost::alloc::string::String,
+        #[prost(uint32, tag = "2")]
+        pub partition: u32,
+        #[prost(uint64, tag = "3")]
+        pub epoch: u64,
+        /// The epoch in which the member received the partition again.
+        #[prost(uint64, tag = "4")]
+        pub assigned_epoch: u64,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct NotAssigned {
+        #[prost(string, tag = "1")]
+        pub topic: ::prost::alloc::string::String,
+        #[prost(uint32, tag = "2")]
+        pub partition: u32,
+        #[prost(string, tag = "3")]
+        pub member_id: ::prost::alloc::string::String,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct InvalidTimeout {
+        #[prost(string, tag = "1")]
+        pub field: ::prost::alloc::string::String,
+        #[prost(uint32, tag = "2")]
+        pub timeout_ms: u32,
+        #[prost(uint32, tag = "3")]
+        pub min_ms: u32,
+        #[prost(uint32, tag = "4")]
+        pub max_ms: u32,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct GroupNotEmpty {
+        #[prost(string, tag = "1")]
+        pub group: ::prost::alloc::string::String,
+        #[prost(uint64, tag = "2")]
+        pub member_count: u64,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct TopicSubscribed {
+        #[prost(string, tag = "1")]
+        pub group: ::prost::alloc::string::String,
+        #[prost(string, tag = "2")]
+        pub topic: ::prost::alloc::string::String,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct NoCommonProtocol {
+        #[prost(string, tag = "1")]
+        pub group: ::prost::alloc::string::String,
+        #[prost(string, tag = "2")]
+        pub protocol_type: ::prost::alloc::string::String,
+        #[prost(string, repeated, tag = "3")]
+        pub protocols: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct IllegalGeneration {
+        #[prost(string, tag = "1")]
+        pub member_id: ::prost::alloc::string::String,
+        #[prost(int32, tag = "2")]
+        pub generation: i32,
+        #[prost(int32, tag = "3")]
+        pub current_generation: i32,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct UnknownInstance {
+        #[prost(string, tag = "1")]
+        pub group: ::prost::alloc::string::String,
+        #[prost(string, tag = "2")]
+        pub instance_id: ::prost::alloc::string::String,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct TooManyProtocols {
+        #[prost(uint64, tag = "1")]
+        pub count: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct CoordinatorFull {
+        #[prost(uint64, tag = "1")]
+        pub bytes: u64,
+        #[prost(uint64, tag = "2")]
+        pub bytes_max: u64,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        NotCoordinator(super::Empty),
+        #[prost(message, tag = "2")]
+        StorageFull(super::Empty),
+        #[prost(message, tag = "3")]
+        UnknownMember(UnknownMember),
+        #[prost(message, tag = "4")]
+        StaleConnection(StaleConnection),
+        #[prost(message, tag = "5")]
+        FencedInstance(FencedInstance),
+        #[prost(message, tag = "6")]
+        StaleEpoch(StaleEpoch),
+        #[prost(message, tag = "7")]
+        NotAssigned(NotAssigned),
+        #[prost(message, tag = "8")]
+        UnknownPartition(super::ReplicaKey),
+        #[prost(message, tag = "9")]
+        OffsetMetadataTooLarge(Size),
+        #[prost(message, tag = "10")]
+        InvalidTimeout(InvalidTimeout),
+        #[prost(message, tag = "11")]
+        GroupNotFound(Group),
+        #[prost(message, tag = "12")]
+        GroupNotEmpty(GroupNotEmpty),
+        #[prost(message, tag = "13")]
+        TopicSubscribed(TopicSubscribed),
+        #[prost(message, tag = "14")]
+        GroupTypeMismatch(Group),
+        #[prost(message, tag = "15")]
+        NoCommonProtocol(NoCommonProtocol),
+        #[prost(message, tag = "16")]
+        RebalanceInProgress(Group),
+        #[prost(message, tag = "17")]
+        IllegalGeneration(IllegalGeneration),
+        #[prost(message, tag = "18")]
+        UnknownInstance(UnknownInstance),
+        #[prost(message, tag = "19")]
+        NoProtocol(super::Empty),
+        #[prost(message, tag = "20")]
+        TooManyProtocols(TooManyProtocols),
+        #[prost(message, tag = "21")]
+        MemberMetadataTooLarge(Size),
+        #[prost(message, tag = "22")]
+        GroupMetadataTooLarge(Size),
+        #[prost(message, tag = "23")]
+        AssignmentsTooLarge(Size),
+        #[prost(message, tag = "24")]
+        TooManyMembers(Group),
+        #[prost(message, tag = "25")]
+        CoordinatorFull(CoordinatorFull),
+    }
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum GroupAssignor {
+    Unspecified = 0,
+    Sticky = 1,
+    Range = 2,
+    RoundRobin = 3,
+}
+impl GroupAssignor {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "GROUP_ASSIGNOR_UNSPECIFIED",
+            Self::Sticky => "GROUP_ASSIGNOR_STICKY",
+            Self::Range => "GROUP_ASSIGNOR_RANGE",
+            Self::RoundRobin => "GROUP_ASSIGNOR_ROUND_ROBIN",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "GROUP_ASSIGNOR_UNSPECIFIED" => Some(Self::Unspecified),
+            "GROUP_ASSIGNOR_STICKY" => Some(Self::Sticky),
+            "GROUP_ASSIGNOR_RANGE" => Some(Self::Range),
+            "GROUP_ASSIGNOR_ROUND_ROBIN" => Some(Self::RoundRobin),
+            _ => None,
+        }
+    }
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum GroupType {
+    Unspecified = 0,
+    Consumer = 1,
+    Classic = 2,
+}
+impl GroupType {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "GROUP_TYPE_UNSPECIFIED",
+            Self::Consumer => "GROUP_TYPE_CONSUMER",
+            Self::Classic => "GROUP_TYPE_CLASSIC",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "GROUP_TYPE_UNSPECIFIED" => Some(Self::Unspecified),
+            "GROUP_TYPE_CONSUMER" => Some(Self::Consumer),
+            "GROUP_TYPE_CLASSIC" => Some(Self::Classic),
+            _ => None,
+        }
+    }
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum GroupState {
+    Unspecified = 0,
+    Empty = 1,
+    Reconciling = 2,
+    Stable = 3,
+    PreparingRebalance = 4,
+    CompletingRebalance = 5,
+}
+impl GroupState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "GROUP_STATE_UNSPECIFIED",
+            Self::Empty => "GROUP_STATE_EMPTY",
+            Self::Reconciling => "GROUP_STATE_RECONCILING",
+            Self::Stable => "GROUP_STATE_STABLE",
+            Self::PreparingRebalance => "GROUP_STATE_PREPARING_REBALANCE",
+            Self::CompletingRebalance => "GROUP_STATE_COMPLETING_REBALANCE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "GROUP_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "GROUP_STATE_EMPTY" => Some(Self::Empty),
+            "GROUP_STATE_RECONCILING" => Some(Self::Reconciling),
+            "GROUP_STATE_STABLE" => Some(Self::Stable),
+            "GROUP_STATE_PREPARING_REBALANCE" => Some(Self::PreparingRebalance),
+            "GROUP_STATE_COMPLETING_REBALANCE" => Some(Self::CompletingRebalance),
+            _ => None,
+        }
+    }
+}
 /// A batch to be appended, or the end of a client's stream.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AppendRequest {
@@ -1009,12 +2557,15 @@ pub struct AppendRequest {
     /// The partition.
     #[prost(int32, tag = "3")]
     pub partition: i32,
-    /// Acknowledgement, order, and how a retry is known, as JSON.
+    /// The legacy JSON encoding of `options`.
     #[prost(bytes = "bytes", tag = "4")]
     pub terms: ::prost::bytes::Bytes,
     /// In place of all others: this stream of a client has ended, and its order can be forgotten.
     #[prost(uint64, optional, tag = "5")]
     pub ended_stream: ::core::option::Option<u64>,
+    /// Set from feature level 7 on.
+    #[prost(message, optional, tag = "6")]
+    pub options: ::core::option::Option<AppendOptions>,
     /// One Kafka RecordBatch v2.
     #[prost(bytes = "bytes", tag = "15")]
     pub batch: ::prost::bytes::Bytes,
@@ -1032,26 +2583,35 @@ pub struct AppendOutcome {
     /// That of the request.
     #[prost(uint64, tag = "1")]
     pub number: u64,
-    /// Where it stands, or why it was refused, as JSON.
+    /// The legacy JSON encoding of `result`.
     #[prost(bytes = "bytes", tag = "2")]
     pub outcome: ::prost::bytes::Bytes,
+    /// Set if the request had `options`.
+    #[prost(message, optional, tag = "3")]
+    pub result: ::core::option::Option<AppendResult>,
 }
 /// A question about groups.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AskCoordinatorRequest {
     /// The partition of the groups topic whose coordinator is asked.
     #[prost(int32, tag = "1")]
     pub partition: i32,
-    /// The question, as JSON.
+    /// The legacy JSON encoding of `request`.
     #[prost(bytes = "bytes", tag = "2")]
     pub question: ::prost::bytes::Bytes,
+    /// Set from feature level 7 on.
+    #[prost(message, optional, tag = "3")]
+    pub request: ::core::option::Option<CoordinatorRequest>,
 }
 /// The coordinator's answer.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AskCoordinatorResponse {
-    /// The answer, or why it was refused, as JSON.
+    /// The legacy JSON encoding of `result`.
     #[prost(bytes = "bytes", tag = "1")]
     pub answer: ::prost::bytes::Bytes,
+    /// Set if the request had `request`.
+    #[prost(message, optional, tag = "2")]
+    pub result: ::core::option::Option<CoordinatorResult>,
 }
 /// Generated client implementations.
 pub mod forward_service_client {
@@ -1068,8 +2628,8 @@ pub mod forward_service_client {
     /// cluster. Served on the internal listener only, to brokers of the same cluster, and never handed on
     /// again. Reads go by the public services of that listener.
     ///
-    /// What the brokers' own types say travels as JSON. Their fields are only ever added, each with a
-    /// default.
+    /// Below feature level 7, requests use the legacy JSON fields in place of the messages. A response
+    /// has the encoding of its request.
     #[derive(Debug, Clone)]
     pub struct ForwardServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -1248,8 +2808,8 @@ pub mod forward_service_server {
     /// cluster. Served on the internal listener only, to brokers of the same cluster, and never handed on
     /// again. Reads go by the public services of that listener.
     ///
-    /// What the brokers' own types say travels as JSON. Their fields are only ever added, each with a
-    /// default.
+    /// Below feature level 7, requests use the legacy JSON fields in place of the messages. A response
+    /// has the encoding of its request.
     #[derive(Debug)]
     pub struct ForwardServiceServer<T> {
         inner: Arc<T>,
@@ -2914,469 +4474,6 @@ pub mod quorum_service_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "headwater.internal.v1.QuorumService";
     impl<T> tonic::server::NamedService for QuorumServiceServer<T> {
-        const NAME: &'static str = SERVICE_NAME;
-    }
-}
-/// Identifies a partition.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ReplicaKey {
-    /// The topic's UUID, 16 bytes.
-    #[prost(bytes = "bytes", tag = "1")]
-    pub topic_id: ::prost::bytes::Bytes,
-    /// The partition's index.
-    #[prost(uint32, tag = "2")]
-    pub partition: u32,
-}
-/// Asks for all replicas.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct DescribeLogDirRequest {}
-/// A data directory.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct DescribeLogDirResponse {
-    /// Its path on the broker.
-    #[prost(string, tag = "1")]
-    pub path: ::prost::alloc::string::String,
-    /// The size of its file system.
-    #[prost(uint64, tag = "2")]
-    pub total_bytes: u64,
-    /// The free space of its file system.
-    #[prost(uint64, tag = "3")]
-    pub free_bytes: u64,
-    /// Every open replica.
-    #[prost(message, repeated, tag = "4")]
-    pub replicas: ::prost::alloc::vec::Vec<ReplicaSize>,
-}
-/// The local size of a replica.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ReplicaSize {
-    /// The partition.
-    #[prost(message, optional, tag = "1")]
-    pub key: ::core::option::Option<ReplicaKey>,
-    /// Excludes segments that are only in the tier.
-    #[prost(uint64, tag = "2")]
-    pub size_bytes: u64,
-}
-/// Names the replica.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ListProducersRequest {
-    /// The partition.
-    #[prost(message, optional, tag = "1")]
-    pub key: ::core::option::Option<ReplicaKey>,
-}
-/// The producer state of a replica.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct ListProducersResponse {
-    /// In no particular order.
-    #[prost(message, repeated, tag = "1")]
-    pub producers: ::prost::alloc::vec::Vec<ActiveProducer>,
-}
-/// A producer and its last batch.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ActiveProducer {
-    /// The producer id.
-    #[prost(int64, tag = "1")]
-    pub id: i64,
-    /// The producer epoch.
-    #[prost(int32, tag = "2")]
-    pub epoch: i32,
-    /// The sequence of its last record.
-    #[prost(int32, tag = "3")]
-    pub last_sequence: i32,
-    /// The append time of its last batch, in milliseconds since the epoch.
-    #[prost(int64, tag = "4")]
-    pub append_time_ms: i64,
-}
-/// Generated client implementations.
-pub mod replica_service_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    use tonic::codegen::http::Uri;
-    /// Reports on a broker's replicas, for Kafka clients that reach the cluster through one address. Served on the internal
-    /// listener only.
-    #[derive(Debug, Clone)]
-    pub struct ReplicaServiceClient<T> {
-        inner: tonic::client::Grpc<T>,
-    }
-    impl ReplicaServiceClient<tonic::transport::Channel> {
-        /// Attempt to create a new client by connecting to a given endpoint.
-        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
-        where
-            D: TryInto<tonic::transport::Endpoint>,
-            D::Error: Into<StdError>,
-        {
-            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
-            Ok(Self::new(conn))
-        }
-    }
-    impl<T> ReplicaServiceClient<T>
-    where
-        T: tonic::client::GrpcService<tonic::body::Body>,
-        T::Error: Into<StdError>,
-        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
-        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
-    {
-        pub fn new(inner: T) -> Self {
-            let inner = tonic::client::Grpc::new(inner);
-            Self { inner }
-        }
-        pub fn with_origin(inner: T, origin: Uri) -> Self {
-            let inner = tonic::client::Grpc::with_origin(inner, origin);
-            Self { inner }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> ReplicaServiceClient<InterceptedService<T, F>>
-        where
-            F: tonic::service::Interceptor,
-            T::ResponseBody: Default,
-            T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
-        {
-            ReplicaServiceClient::new(InterceptedService::new(inner, interceptor))
-        }
-        /// Compress requests with the given encoding.
-        ///
-        /// This requires the server to support it otherwise it might respond with an
-        /// error.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.send_compressed(encoding);
-            self
-        }
-        /// Enable decompressing responses.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.accept_compressed(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_decoding_message_size(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_encoding_message_size(limit);
-            self
-        }
-        /// Returns the data directory and the size of each replica in it.
-        pub async fn describe_log_dir(
-            &mut self,
-            request: impl tonic::IntoRequest<super::DescribeLogDirRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::DescribeLogDirResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/headwater.internal.v1.ReplicaService/DescribeLogDir",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new(
-                        "headwater.internal.v1.ReplicaService",
-                        "DescribeLogDir",
-                    ),
-                );
-            self.inner.unary(req, path, codec).await
-        }
-        /// Returns the idempotent producers that one replica knows.
-        pub async fn list_producers(
-            &mut self,
-            request: impl tonic::IntoRequest<super::ListProducersRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListProducersResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/headwater.internal.v1.ReplicaService/ListProducers",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new(
-                        "headwater.internal.v1.ReplicaService",
-                        "ListProducers",
-                    ),
-                );
-            self.inner.unary(req, path, codec).await
-        }
-    }
-}
-/// Generated server implementations.
-pub mod replica_service_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    /// Generated trait containing gRPC methods that should be implemented for use with ReplicaServiceServer.
-    #[async_trait]
-    pub trait ReplicaService: std::marker::Send + std::marker::Sync + 'static {
-        /// Returns the data directory and the size of each replica in it.
-        async fn describe_log_dir(
-            &self,
-            request: tonic::Request<super::DescribeLogDirRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::DescribeLogDirResponse>,
-            tonic::Status,
-        >;
-        /// Returns the idempotent producers that one replica knows.
-        async fn list_producers(
-            &self,
-            request: tonic::Request<super::ListProducersRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListProducersResponse>,
-            tonic::Status,
-        >;
-    }
-    /// Reports on a broker's replicas, for Kafka clients that reach the cluster through one address. Served on the internal
-    /// listener only.
-    #[derive(Debug)]
-    pub struct ReplicaServiceServer<T> {
-        inner: Arc<T>,
-        accept_compression_encodings: EnabledCompressionEncodings,
-        send_compression_encodings: EnabledCompressionEncodings,
-        max_decoding_message_size: Option<usize>,
-        max_encoding_message_size: Option<usize>,
-    }
-    impl<T> ReplicaServiceServer<T> {
-        pub fn new(inner: T) -> Self {
-            Self::from_arc(Arc::new(inner))
-        }
-        pub fn from_arc(inner: Arc<T>) -> Self {
-            Self {
-                inner,
-                accept_compression_encodings: Default::default(),
-                send_compression_encodings: Default::default(),
-                max_decoding_message_size: None,
-                max_encoding_message_size: None,
-            }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
-        where
-            F: tonic::service::Interceptor,
-        {
-            InterceptedService::new(Self::new(inner), interceptor)
-        }
-        /// Enable decompressing requests with the given encoding.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.accept_compression_encodings.enable(encoding);
-            self
-        }
-        /// Compress responses with the given encoding, if the client supports it.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.send_compression_encodings.enable(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.max_decoding_message_size = Some(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.max_encoding_message_size = Some(limit);
-            self
-        }
-    }
-    impl<T, B> tonic::codegen::Service<http::Request<B>> for ReplicaServiceServer<T>
-    where
-        T: ReplicaService,
-        B: Body + std::marker::Send + 'static,
-        B::Error: Into<StdError> + std::marker::Send + 'static,
-    {
-        type Response = http::Response<tonic::body::Body>;
-        type Error = std::convert::Infallible;
-        type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
-            Poll::Ready(Ok(()))
-        }
-        fn call(&mut self, req: http::Request<B>) -> Self::Future {
-            match req.uri().path() {
-                "/headwater.internal.v1.ReplicaService/DescribeLogDir" => {
-                    #[allow(non_camel_case_types)]
-                    struct DescribeLogDirSvc<T: ReplicaService>(pub Arc<T>);
-                    impl<
-                        T: ReplicaService,
-                    > tonic::server::UnaryService<super::DescribeLogDirRequest>
-                    for DescribeLogDirSvc<T> {
-                        type Response = super::DescribeLogDirResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::DescribeLogDirRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ReplicaService>::describe_log_dir(&inner, request)
-                                    .await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = DescribeLogDirSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/headwater.internal.v1.ReplicaService/ListProducers" => {
-                    #[allow(non_camel_case_types)]
-                    struct ListProducersSvc<T: ReplicaService>(pub Arc<T>);
-                    impl<
-                        T: ReplicaService,
-                    > tonic::server::UnaryService<super::ListProducersRequest>
-                    for ListProducersSvc<T> {
-                        type Response = super::ListProducersResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ListProducersRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ReplicaService>::list_producers(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = ListProducersSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
-            }
-        }
-    }
-    impl<T> Clone for ReplicaServiceServer<T> {
-        fn clone(&self) -> Self {
-            let inner = self.inner.clone();
-            Self {
-                inner,
-                accept_compression_encodings: self.accept_compression_encodings,
-                send_compression_encodings: self.send_compression_encodings,
-                max_decoding_message_size: self.max_decoding_message_size,
-                max_encoding_message_size: self.max_encoding_message_size,
-            }
-        }
-    }
-    /// Generated gRPC service name
-    pub const SERVICE_NAME: &str = "headwater.internal.v1.ReplicaService";
-    impl<T> tonic::server::NamedService for ReplicaServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

@@ -34,7 +34,6 @@ const TABLE: &[Rule] = &[
             "crc-fast",
             "flate2",
             "lz4_flex",
-            "serde",
             "snap",
             "thiserror",
             "zstd",
@@ -74,7 +73,6 @@ const TABLE: &[Rule] = &[
             "bytes",
             "crc-fast",
             "rustix",
-            "serde",
             "thiserror",
             "tracing",
             "uuid",
@@ -85,13 +83,11 @@ const TABLE: &[Rule] = &[
         ours: &["headwater-log", "headwater-record", "headwater-settings"],
         // prost: for messages that the core itself keeps on disk, never for the wire contract.
         // regex: groups subscribe to topics by pattern; it needs no more time than the name is long.
-        // serde: brokers ask each other in terms of the core.
         // strsim: an unknown topic is refused with the nearest name that exists.
         others: Only(&[
             "bytes",
             "prost",
             "regex",
-            "serde",
             "strsim",
             "thiserror",
             "tracing",

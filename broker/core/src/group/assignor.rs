@@ -2,7 +2,6 @@
 
 mod sticky;
 
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 use headwater_log::PartitionKey;
@@ -10,9 +9,7 @@ use headwater_log::PartitionKey;
 use crate::ids::{PartitionIdx, TopicId};
 
 /// How partitions are divided among members.
-#[derive(
-    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
-)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub enum Assignor {
     /// As evenly as possible, with as few partitions as possible changing hands.
     #[default]

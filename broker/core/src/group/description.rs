@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use headwater_log::PartitionKey;
-use serde::{Deserialize, Serialize};
 
 use super::assignor::Assignor;
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
@@ -10,7 +9,7 @@ use super::state::{Client, CommittedOffset, GroupKind};
 use super::subscription::Subscription;
 
 /// What a group is doing.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GroupState {
     /// It has no members.
     Empty,
@@ -25,7 +24,7 @@ pub enum GroupState {
 }
 
 /// A group in a list.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GroupSummary {
     /// The group.
     pub key: GroupKey,
@@ -46,7 +45,7 @@ pub struct GroupSummary {
 }
 
 /// How the members of a classic group divide partitions.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Agreed {
     /// What sort of members they are: `consumer`, `connect`.
     pub protocol_type: String,
@@ -55,7 +54,7 @@ pub struct Agreed {
 }
 
 /// Everything about a group.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GroupDescription {
     /// What a list has.
     pub summary: GroupSummary,
@@ -66,7 +65,7 @@ pub struct GroupDescription {
 }
 
 /// Everything about a member.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MemberDescription {
     /// Its id.
     pub id: MemberId,
@@ -91,12 +90,10 @@ pub struct MemberDescription {
 }
 
 /// What only the members of a classic group read.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ClassicTexts {
     /// What the member has said for the protocol.
-    #[serde(with = "crate::travel")]
     pub metadata: Bytes,
     /// What the leader has given it.
-    #[serde(with = "crate::travel")]
     pub assignment: Bytes,
 }

@@ -1,6 +1,5 @@
 //! The vocabulary of a coordinator: what it is told, and what follows.
 
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
@@ -50,7 +49,7 @@ pub enum Input {
 }
 
 /// What can be asked of a group.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub enum Request {
     /// Join the group, return to it, or change a subscription. Answered with [`Answer::Joined`].
     Join(Box<Join>),
@@ -83,7 +82,7 @@ pub enum Request {
 }
 
 /// See [`Request::Join`]. Who joins again with the same id keeps its partitions, and ends its earlier connection.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub struct Join {
     /// Its id: the same each time that it returns, and nobody else's.
     pub member: MemberId,
@@ -104,7 +103,7 @@ pub struct Join {
 }
 
 /// A member that speaks.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Caller {
     /// Its id.
     pub member: MemberId,
@@ -118,7 +117,7 @@ pub struct Caller {
 }
 
 /// What a member reads from now on.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Assignment {
     /// Its number.
     pub epoch: GroupEpoch,
@@ -127,7 +126,7 @@ pub struct Assignment {
 }
 
 /// What was asked for.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer {
     /// The member is in the group.
     Joined {
@@ -156,7 +155,7 @@ pub enum Answer {
 }
 
 /// How far a group is in a partition.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Progress {
     /// It goes on here.
     Committed(CommittedOffset),

@@ -1,6 +1,5 @@
 //! What names a group and its members, and the numbers that tell one assignment from the next.
 
-use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
 
@@ -10,7 +9,6 @@ use super::limits::{GROUP_NAME_BYTES_MAX, MEMBER_ID_BYTES_MAX};
 use crate::ids::PartitionIdx;
 use crate::limits::NAMESPACE_BYTES_MAX;
 use crate::names::is_namespace;
-use crate::travel::as_text;
 
 /// Why a text names no group or member.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -70,7 +68,7 @@ impl GroupKey {
     }
 
     /// Reads what [`GroupKey::as_str`] gave.
-    pub(super) fn parse(text: &str) -> Result<GroupKey, KeyError> {
+    pub fn parse(text: &str) -> Result<GroupKey, KeyError> {
         let (namespace, name) = text.split_once('/').unwrap_or_default();
         GroupKey::new(namespace, name)
     }
@@ -99,12 +97,6 @@ impl GroupKey {
     pub fn partition(&self, partitions: u32) -> PartitionIdx {
         PartitionIdx(partition_for_key(self.0.as_bytes(), partitions))
     }
-}
-
-as_text! {
-    GroupKey, GroupKey::parse;
-    MemberId, MemberId::new;
-    InstanceId, InstanceId::new;
 }
 
 impl fmt::Display for GroupKey {
@@ -164,9 +156,7 @@ member_text! {
 /// Counts the assignments of a group: each change of who reads what has the next number, and the
 /// assignment of a member has the number of its last change. A number never returns, not even if the group is
 /// deleted and made again.
-#[derive(
-    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
-)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct GroupEpoch(pub u64);
 
 impl GroupEpoch {

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 
 use headwater_log::PartitionKey;
-use serde::{Deserialize, Serialize};
 
 use super::classic::GenerationId;
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
@@ -16,7 +15,7 @@ use crate::names::TopicName;
 use crate::reason::Reason;
 
 /// Why a request was refused. Nothing was changed, but for [`Refusal::NotCoordinator`]: then it may have been.
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refusal {
     /// Another broker coordinates the group, or the one that does is still reading its records.
     #[error("this broker is not the group's coordinator; look up the coordinator and retry")]

@@ -1,6 +1,5 @@
 //! The groups of one coordinator, as its records have them, and beside that what a restart may forget.
 
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Range;
 
@@ -15,7 +14,7 @@ use super::subscription::Subscription;
 use crate::ids::{PartitionIdx, TopicId};
 
 /// Who divides the partitions among the members of a group.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GroupKind {
     /// The coordinator.
     Consumer,
@@ -24,7 +23,7 @@ pub enum GroupKind {
 }
 
 /// The place of a group in a partition.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CommittedOffset {
     /// The next record to be read.
     pub offset: Offset,
@@ -33,7 +32,6 @@ pub struct CommittedOffset {
     /// The reader's own text.
     pub metadata: Box<str>,
     /// A negative number that a Kafka client committed, such as -2 for the log start. `offset` is then 0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sentinel: Option<i64>,
 }
 
@@ -50,7 +48,7 @@ impl CommittedOffset {
 }
 
 /// Who a member is, for those who look at the group.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Client {
     /// What it calls itself.
     pub id: String,

@@ -1,6 +1,5 @@
 //! What a member wants to read.
 
-use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
 
@@ -10,7 +9,6 @@ use super::limits::{PATTERN_BYTES_MAX, PATTERN_COMPILED_BYTES_MAX, SUBSCRIPTION_
 use super::topology::Topology;
 use crate::limits::NAMESPACE_BYTES_MAX;
 use crate::names::{TopicName, is_namespace};
-use crate::travel::as_text;
 
 /// Why nobody can subscribe to this.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -83,7 +81,7 @@ impl TopicPattern {
 
     /// What [`TopicPattern::as_str`] gave. It is not compiled: a library that refuses today what it took
     /// before must not keep a group from being read.
-    pub(super) fn stored(text: &str) -> Option<TopicPattern> {
+    pub fn stored(text: &str) -> Option<TopicPattern> {
         text.contains('/').then(|| TopicPattern(text.into()))
     }
 
@@ -103,10 +101,6 @@ impl TopicPattern {
             })
             .collect()
     }
-}
-
-as_text! {
-    TopicPattern, |text| TopicPattern::stored(text).ok_or("it is no pattern");
 }
 
 impl fmt::Debug for TopicPattern {
@@ -131,7 +125,7 @@ fn compile(pattern: &str) -> Result<Regex, SubscriptionError> {
 }
 
 /// Topics by name, by pattern, or both. They need not exist.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Subscription {
     topics: Vec<TopicName>,
     pattern: Option<TopicPattern>,

@@ -2,7 +2,6 @@
 
 use headwater_log::{Appended, EpochJob, LogError, Now, StartJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
-use serde::{Deserialize, Serialize};
 
 use super::fetch::{Diverged, Fetch, Records};
 use super::tier::UncleanElection;
@@ -14,12 +13,12 @@ use crate::ids::{BrokerId, Peer};
 pub struct Ticket(pub u64);
 
 /// Names a produce stream for as long as the process runs.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct OrderStream(pub u64);
 
 /// Place of a batch in its stream: it is appended only if the previous position of the same
 /// window was.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Order {
     /// The stream.
     pub stream: OrderStream,
@@ -30,7 +29,7 @@ pub struct Order {
 }
 
 /// When an append is answered.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Acks {
     /// As soon as it is written.
     None,
@@ -42,7 +41,7 @@ pub enum Acks {
 
 /// What makes a batch whose sequence is known the batch that was stored under it, sent again. Another
 /// one is refused.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DuplicateIf {
     /// The bytes agree.
     SameBytes,
@@ -211,7 +210,7 @@ pub enum Output {
 }
 
 /// A request has succeeded.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome {
     /// The batch is stored.
     Appended {
@@ -225,7 +224,7 @@ pub enum Outcome {
 }
 
 /// Why a request was refused. Nothing was changed, but for [`Refusal::OutcomeUnknown`].
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refusal {
     /// Another broker leads the partition, or nobody does.
     #[error("this broker does not lead the partition")]

@@ -4,10 +4,8 @@
 //! created again. It also lets a second batch overtake a rejected first one. The connection sees every batch and every
 //! rejection in order, so it tells the leader which case it is.
 
-use serde::{Deserialize, Serialize};
-
 /// The position of a batch among its producer's unacknowledged batches.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum PipelinePosition {
     /// The batch came through gRPC, or through a broker of an older release.
     #[default]

@@ -14,7 +14,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::Forwarding;
-use super::wire::{APPEND, Terms, json};
+use super::wire::{self, APPEND, Encoding, Terms};
 use crate::limits::FORWARD_ANSWER_BYTES_MAX;
 use crate::partition::reply::ReplyTo;
 use crate::peer::Traffic;
@@ -29,6 +29,7 @@ pub(super) enum Handed {
 pub(super) struct HandedBatch {
     key: PartitionKey,
     terms: Terms,
+    encoding: Encoding,
     batch: Batch,
     reply: ReplyTo,
 }
@@ -53,6 +54,7 @@ impl Forwarding {
         let handed = Handed::Batch(Box::new(HandedBatch {
             key,
             terms,
+            encoding: self.encoding(),
             batch: append.batch,
             reply,
         }));
@@ -87,7 +89,7 @@ async fn run(
         let opened = open(&forwarding, leader).await;
         drop(forwarding);
         let ended = match opened {
-            Ok((requests, answers)) => send(first, &mut handed, requests, answers).await,
+            Ok((requests, answers)) => send(leader, first, &mut handed, requests, answers).await,
             Err(error) => {
                 refuse(first);
                 while let Ok(waiting) = handed.try_recv() {
@@ -122,6 +124,7 @@ async fn open(
 
 /// Sends, and takes outcomes, until the stream ends. Who waits for an outcome then is told that nobody knows it.
 async fn send(
+    leader: BrokerId,
     first: Handed,
     handed: &mut mpsc::UnboundedReceiver<Handed>,
     requests: Requests,
@@ -143,13 +146,15 @@ async fn send(
                         ..v1::AppendRequest::default()
                     },
                     Handed::Batch(handed) => {
-                        let HandedBatch { key, terms, batch, reply } = *handed;
+                        let HandedBatch { key, terms, encoding, batch, reply } = *handed;
+                        let (options, terms) = encoding.encode(terms);
                         waiting.insert(number, reply);
                         v1::AppendRequest {
                             number,
                             topic_id: key.topic.into_bytes().to_vec().into(),
                             partition: key.index as i32,
-                            terms: json(&terms),
+                            terms,
+                            options,
                             ended_stream: None,
                             batch: batch.bytes().clone(),
                         }
@@ -164,10 +169,15 @@ async fn send(
                 Err(error) => return error,
                 Ok(None) => return Status::unavailable("it has ended the stream"),
                 Ok(Some(answer)) => {
-                    for v1::AppendOutcome { number, outcome } in answer.outcomes {
+                    for v1::AppendOutcome { number, outcome, result } in answer.outcomes {
                         if let Some(reply) = waiting.remove(&number) {
-                            let outcome = serde_json::from_slice(&outcome);
-                            reply.send(outcome.unwrap_or(Err(Refusal::OutcomeUnknown)));
+                            reply.send(match wire::decode(result, &outcome) {
+                                Ok((result, _)) => result,
+                                Err(error) => {
+                                    tracing::error!(%leader, %error, "cannot decode the result of a forwarded append");
+                                    Err(Refusal::OutcomeUnknown)
+                                }
+                            });
                         }
                     }
                 }

@@ -7,14 +7,14 @@ use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::replica::Ticket;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::forward_service_client::ForwardServiceClient;
-use serde::{Deserialize, Serialize};
+use tonic::Code;
 
 use super::Forwarding;
-use super::wire::json;
+use super::wire;
 use crate::limits::FORWARD_ANSWER_BYTES_MAX;
 
 /// What can be asked of a coordinator.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub enum GroupQuestion {
     /// Something of one group.
     Of(GroupKey, Request),
@@ -59,11 +59,13 @@ impl Forwarding {
         &self,
         broker: BrokerId,
         partition: PartitionIdx,
-        question: &GroupQuestion,
+        question: GroupQuestion,
     ) -> Result<Answer, Refusal> {
+        let (request, question) = self.encoding().encode(question);
         let asked = v1::AskCoordinatorRequest {
             partition: partition.0 as i32,
-            question: json(question),
+            question,
+            request,
         };
         let Ok(channel) = self.channel(broker) else {
             return Err(Refusal::NotCoordinator);
@@ -71,14 +73,33 @@ impl Forwarding {
         let mut service =
             ForwardServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_BYTES_MAX);
         match service.ask_coordinator(asked).await {
-            Ok(answer) => serde_json::from_slice(&answer.into_inner().answer)
-                .unwrap_or(Err(Refusal::NotCoordinator)),
+            Ok(response) => {
+                let response = response.into_inner();
+                match wire::decode(response.result, &response.answer) {
+                    Ok((result, _)) => result,
+                    Err(error) => {
+                        tracing::error!(%broker, %error, "cannot decode the response of a group coordinator");
+                        Err(Refusal::NotCoordinator)
+                    }
+                }
+            }
+            Err(status) if is_codec_failure(status.code()) => {
+                tracing::error!(%broker, %status, "a forwarded group request or its response is malformed or too large");
+                Err(Refusal::NotCoordinator)
+            }
             Err(status) => {
                 tracing::info!(%broker, %status, "cannot reach the group's coordinator");
                 Err(Refusal::NotCoordinator)
             }
         }
     }
+}
+
+fn is_codec_failure(code: Code) -> bool {
+    matches!(
+        code,
+        Code::InvalidArgument | Code::OutOfRange | Code::ResourceExhausted
+    )
 }
 
 /// How often a member whose coordinator is elsewhere looks for a new assignment: nobody lets it know.

@@ -21,6 +21,7 @@ use tonic::Status;
 use self::appends::Handed;
 pub use self::groups::{GroupQuestion, LOOK_INTERVAL};
 pub(crate) use self::service::{ForwardHandler, ForwardServer};
+use self::wire::Encoding;
 pub(crate) use self::wire::Terms;
 use crate::peer::{Images, PeerChannel, Peers, Traffic};
 
@@ -44,6 +45,10 @@ impl Forwarding {
 
     pub(crate) fn channel(&self, broker: BrokerId) -> Result<PeerChannel, Status> {
         self.channel_for(broker, Traffic::Calls)
+    }
+
+    fn encoding(&self) -> Encoding {
+        Encoding::for_level((self.image)().feature_level())
     }
 
     fn channel_for(&self, broker: BrokerId, traffic: Traffic) -> Result<PeerChannel, Status> {

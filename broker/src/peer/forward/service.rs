@@ -19,8 +19,11 @@ use tonic::{Response, Status};
 use uuid::Uuid;
 
 use super::GroupQuestion;
-use super::wire::{APPEND, Terms, json};
-use crate::limits::{MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX, STREAM_ACKS_PER_MESSAGE_MAX};
+use super::wire::{self, APPEND, Encoding, Terms};
+use crate::limits::{
+    FORWARD_GROUP_REQUEST_BYTES_MAX, MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX,
+    STREAM_ACKS_PER_MESSAGE_MAX,
+};
 use crate::partition::read::PartitionRef;
 use crate::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 use crate::rpc::{Calls, answer, refused};
@@ -105,14 +108,8 @@ impl ForwardServer {
             if count.await == 0 {
                 return None;
             }
-            let outcomes_of = some
-                .into_iter()
-                .map(|reply: StreamReply| v1::AppendOutcome {
-                    number: reply.slot.index,
-                    outcome: json(&reply.result),
-                });
             let response = v1::AppendResponse {
-                outcomes: outcomes_of.collect(),
+                outcomes: some.into_iter().map(encode_reply).collect(),
             };
             Some((Ok(response), (outcomes, reading)))
         }))
@@ -139,11 +136,8 @@ impl ForwardServer {
                 }
                 continue;
             }
-            let slot = StreamSlot {
-                lane: 0,
-                index: request.number,
-            };
-            let (key, terms) = read_terms(&request)?;
+            let (key, terms, encoding) = read_terms(&request)?;
+            let slot = reply_slot(request.number, encoding);
             // Clients of this broker cannot use it up, so that two brokers never wait for each other.
             let memory = self.broker.reserve(request.batch.len()).await;
             let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize);
@@ -166,29 +160,50 @@ impl ForwardServer {
     }
 
     async fn ask_coordinator(&self, body: Body) -> Result<v1::AskCoordinatorResponse, Status> {
-        let mut requests = Receiving::new(body, REQUEST_BYTES_MAX);
+        let mut requests = Receiving::new(body, FORWARD_GROUP_REQUEST_BYTES_MAX);
         let asked: v1::AskCoordinatorRequest = requests.message().await?.unwrap_or_default();
-        let question: GroupQuestion = serde_json::from_slice(&asked.question).map_err(not_said)?;
+        let (question, encoding) =
+            wire::decode(asked.request, &asked.question).map_err(not_said)?;
         let partition = PartitionIdx(asked.partition as u32);
         let answer = self.broker.call_coordinator(partition, question).await;
-        Ok(v1::AskCoordinatorResponse {
-            answer: json(&answer),
-        })
+        let (result, answer) = encoding.encode(answer);
+        Ok(v1::AskCoordinatorResponse { answer, result })
     }
 }
 
-fn read_terms(request: &v1::AppendRequest) -> Result<(PartitionKey, Terms), Status> {
+fn read_terms(request: &v1::AppendRequest) -> Result<(PartitionKey, Terms, Encoding), Status> {
     let key = PartitionKey {
         topic: Uuid::from_slice(&request.topic_id).map_err(not_said)?,
         index: u32::try_from(request.partition).map_err(not_said)?,
     };
-    Ok((
-        key,
-        serde_json::from_slice(&request.terms).map_err(not_said)?,
-    ))
+    let (terms, encoding) = wire::decode(request.options, &request.terms).map_err(not_said)?;
+    Ok((key, terms, encoding))
+}
+
+/// The slot's lane carries the request's encoding to its reply. A stream outlives a change of the feature level.
+fn reply_slot(number: u64, encoding: Encoding) -> StreamSlot {
+    StreamSlot {
+        lane: encoding as usize,
+        index: number,
+    }
+}
+
+fn encode_reply(reply: StreamReply) -> v1::AppendOutcome {
+    let encoding = if reply.slot.lane == Encoding::Protobuf as usize {
+        Encoding::Protobuf
+    } else {
+        Encoding::LegacyJson
+    };
+    let (result, outcome) = encoding.encode(reply.result);
+    v1::AppendOutcome {
+        number: reply.slot.index,
+        outcome,
+        result,
+    }
 }
 
 fn not_said(error: impl std::fmt::Display) -> Status {
+    tracing::error!(%error, "cannot decode a forwarded request");
     let message = format!("malformed message from a broker: {error}");
     refused(Reason::InvalidRequest, message)
 }

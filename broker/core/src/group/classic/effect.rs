@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use headwater_log::PartitionKey;
-use serde::{Deserialize, Serialize};
 
 use crate::group::effect::Refusal;
 use crate::group::key::{GroupEpoch, InstanceId, MemberId};
@@ -10,7 +9,7 @@ use crate::group::state::{Client, CommittedOffset};
 use crate::group::subscription::Subscription;
 
 /// The number of a generation as Kafka's clients have it: the lower 31 bits of the group's epoch. They only compare it.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct GenerationId(pub i32);
 
 impl From<GroupEpoch> for GenerationId {
@@ -20,7 +19,7 @@ impl From<GroupEpoch> for GenerationId {
 }
 
 /// What a member of a classic group asks.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub enum Request {
     /// Join the group, or join it again. Answered with [`Answer::Joined`] once all others have joined too, which may
     /// take minutes.
@@ -46,7 +45,7 @@ pub enum Request {
 }
 
 /// See [`Request::Join`].
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub struct Join {
     /// Its id, if it was given one.
     pub member: Option<MemberId>,
@@ -72,17 +71,16 @@ pub struct Join {
 }
 
 /// A way of dividing partitions.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Protocol {
     /// Its name.
     pub name: String,
     /// What the leader has to know of the member.
-    #[serde(with = "crate::travel")]
     pub metadata: Bytes,
 }
 
 /// A member that speaks.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Caller {
     /// Its id.
     pub member: MemberId,
@@ -93,7 +91,7 @@ pub struct Caller {
 }
 
 /// See [`Request::Sync`].
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub struct Sync {
     /// Who asks.
     pub by: Caller,
@@ -106,17 +104,16 @@ pub struct Sync {
 }
 
 /// What a member gets.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Assigned {
     /// As the leader has written it.
-    #[serde(with = "crate::travel")]
     pub bytes: Bytes,
     /// The partitions that it names, as far as somebody could read it.
     pub partitions: Vec<PartitionKey>,
 }
 
 /// A member that leaves.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Leaver {
     /// It says so itself.
     Member {
@@ -130,7 +127,7 @@ pub enum Leaver {
 }
 
 /// What members of classic groups are told.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer {
     /// The member has an id now. It joins again with it.
     IdGiven(MemberId),
@@ -147,7 +144,7 @@ pub enum Answer {
 }
 
 /// A member has joined a generation.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Joined {
     /// Its id.
     pub member: MemberId,
@@ -166,25 +163,23 @@ pub struct Joined {
 }
 
 /// A member as the leader sees it.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct JoinedMember {
     /// Its id.
     pub id: MemberId,
     /// Its static name.
     pub instance: Option<InstanceId>,
     /// What it said for the protocol.
-    #[serde(with = "crate::travel")]
     pub metadata: Bytes,
 }
 
 /// A member has its assignment.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Synced {
     /// What sort of members they are.
     pub protocol_type: String,
     /// How partitions were divided.
     pub protocol: String,
     /// As the leader has written it.
-    #[serde(with = "crate::travel")]
     pub assignment: Bytes,
 }

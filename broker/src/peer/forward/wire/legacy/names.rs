@@ -1,0 +1,344 @@
+//! The frozen JSON name of every field and variant. Never change a string literal here.
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+use headwater_core::group::classic::{self, GenerationId};
+use headwater_core::group::{
+    self, Agreed, Assignment, Assignor, ClassicTexts, Client, CommittedOffset, GroupDescription,
+    GroupEpoch, GroupKey, GroupKind, GroupState, GroupSummary, InstanceId, MemberDescription,
+    MemberId, Progress, Subscription,
+};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::names::TopicName;
+use headwater_core::replica::{
+    self, Acks, DuplicateIf, Order, OrderStream, Outcome, PipelinePosition,
+};
+use headwater_log::{Appended, PartitionKey};
+use headwater_record::{LeaderEpoch, Offset};
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::Legacy;
+use crate::peer::forward::GroupQuestion;
+use crate::peer::forward::wire::{DecodeError, Terms};
+
+type PipelineJson = <PipelinePosition as Legacy>::Json;
+
+object!(Terms {
+    "acks" => acks: Acks,
+    "expected_offset" => expected_offset: Option<Offset>,
+    "order" => order: Option<Order>,
+    "duplicate_if" => duplicate_if: DuplicateIf,
+    // Released brokers neither send nor read it.
+    #[serde(default = "unknown_position", skip_serializing_if = "is_unknown")]
+    "pipeline" => pipeline: PipelinePosition,
+});
+
+object!(Order { "stream" => stream: OrderStream, "window" => window: u32, "position" => position: u64 });
+
+tagged!(Acks { "None" => None, "Leader" => Leader, "All" => All });
+
+tagged!(DuplicateIf {
+    "SameBytes" => SameBytes,
+    "SameRecords" => SameRecords { "arrived_ms" => arrived_ms: i64 },
+    "SameSequences" => SameSequences,
+});
+
+tagged!(Outcome {
+    "Appended" => Appended { "appended" => appended: Appended, "duplicate" => duplicate: bool },
+    "StartMoved" => StartMoved(value: Offset),
+});
+
+tagged!(replica::Refusal {
+    "NotLeader" => NotLeader,
+    "TooLarge" => TooLarge { "got" => got: usize, "max" => max: usize },
+    "ControlBatch" => ControlBatch,
+    "Transactional" => Transactional,
+    "TimestampAhead" => TimestampAhead { "timestamp_ms" => timestamp_ms: i64, "ahead_ms_max" => ahead_ms_max: u64 },
+    // Occurs only at feature level 8, in a response to a broker whose metadata is stale.
+    "TimestampBehind" => TimestampBehind {
+        "timestamp_ms" => timestamp_ms: i64,
+        "behind_ms_max" => behind_ms_max: u64,
+    },
+    "OffsetMismatch" => OffsetMismatch { "expected" => expected: Offset, "actual" => actual: Offset },
+    "OrderBroken" => OrderBroken,
+    "Fenced" => Fenced { "current_epoch" => current_epoch: i16 },
+    "OutOfOrder" => OutOfOrder { "expected" => expected: i32, "got" => got: i32 },
+    "SequenceReused" => SequenceReused { "base_sequence" => base_sequence: i32 },
+    "UnknownProducer" => UnknownProducer,
+    "TooManyProducers" => TooManyProducers { "max" => max: usize },
+    "TooManyUnacked" => TooManyUnacked { "max" => max: usize },
+    "NotEnoughReplicas" => NotEnoughReplicas { "in_sync" => in_sync: usize, "min" => min: usize },
+    "StorageFull" => StorageFull,
+    "AboveHighWatermark" => AboveHighWatermark {
+        "asked" => asked: Offset,
+        "high_watermark" => high_watermark: Offset,
+    },
+    "StorageFailed" => StorageFailed,
+    "OutcomeUnknown" => OutcomeUnknown,
+});
+
+tagged!(PipelinePosition { "Unknown" => Unknown, "Behind" => Behind, "First" => First, "Resent" => Resent });
+
+fn unknown_position() -> PipelineJson {
+    PipelinePosition::Unknown.into_json()
+}
+
+fn is_unknown(position: &PipelineJson) -> bool {
+    matches!(position, PipelineJson::Unknown)
+}
+
+object!(Appended {
+    "base_offset" => base_offset: Offset,
+    "last_offset" => last_offset: Offset,
+    "append_time_ms" => append_time_ms: i64,
+});
+
+object!(PartitionKey { "topic" => topic: Uuid, "index" => index: u32 });
+
+tagged!(GroupQuestion {
+    "Of" => Of(group: GroupKey, request: group::Request),
+    "List" => List {
+        "namespace" => namespace: Option<String>,
+        "after" => after: Option<GroupKey>,
+        "max" => max: usize,
+    },
+});
+
+tagged!(group::Request {
+    "Join" => Join(value: Box<group::Join>),
+    "Heartbeat" => Heartbeat(value: group::Caller),
+    "Leave" => Leave(value: group::Caller),
+    "Commit" => Commit {
+        "by" => by: Option<group::Caller>,
+        "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)>,
+    },
+    "FetchOffsets" => FetchOffsets { "partitions" => partitions: Option<Vec<PartitionKey>> },
+    "DeleteOffsets" => DeleteOffsets(value: Vec<PartitionKey>),
+    "Classic" => Classic(value: classic::Request),
+    "Describe" => Describe,
+    "Delete" => Delete,
+});
+
+object!(group::Join {
+    "member" => member: MemberId,
+    "epoch" => epoch: GroupEpoch,
+    "instance" => instance: Option<InstanceId>,
+    "client" => client: Client,
+    "subscription" => subscription: Subscription,
+    "assignor" => assignor: Assignor,
+    "session_timeout_ms" => session_timeout_ms: u32,
+    "rebalance_timeout_ms" => rebalance_timeout_ms: u32,
+});
+
+object!(group::Caller {
+    "member" => member: MemberId,
+    "instance" => instance: Option<InstanceId>,
+    "joined" => joined: GroupEpoch,
+    "epoch" => epoch: GroupEpoch,
+});
+
+object!(Assignment { "epoch" => epoch: GroupEpoch, "partitions" => partitions: Vec<PartitionKey> });
+
+tagged!(group::Answer {
+    "Joined" => Joined {
+        "joined" => joined: GroupEpoch,
+        "assignment" => assignment: Assignment,
+        "kept" => kept: Vec<PartitionKey>,
+    },
+    "Heartbeat" => Heartbeat(value: Option<Assignment>),
+    "Done" => Done,
+    "Partitions" => Partitions(value: Vec<Result<(), group::Refusal>>),
+    "Offsets" => Offsets(value: Vec<(PartitionKey, Progress)>),
+    "Group" => Group(value: Box<GroupDescription>),
+    "Groups" => Groups(value: Vec<GroupDescription>),
+    "Classic" => Classic(value: classic::Answer),
+});
+
+tagged!(Progress { "Committed" => Committed(value: CommittedOffset), "Nowhere" => Nowhere, "Added" => Added });
+
+tagged!(GroupKind { "Consumer" => Consumer, "Classic" => Classic });
+
+object!(CommittedOffset {
+    "offset" => offset: Offset,
+    "leader_epoch" => leader_epoch: Option<LeaderEpoch>,
+    "metadata" => metadata: Box<str>,
+    // Set only at feature level 8, in a response to a broker whose metadata is stale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    "sentinel" => sentinel: Option<i64>,
+});
+
+object!(Client { "id" => id: String, "address" => address: String });
+
+tagged!(Assignor { "Sticky" => Sticky, "Range" => Range, "RoundRobin" => RoundRobin });
+
+tagged!(classic::Request {
+    "Join" => Join { "join" => join: Box<classic::Join>, "new_id" => new_id: MemberId },
+    "Sync" => Sync(value: Box<classic::Sync>),
+    "Heartbeat" => Heartbeat(value: classic::Caller),
+    "Leave" => Leave(value: Vec<classic::Leaver>),
+    "Commit" => Commit { "by" => by: classic::Caller, "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)> },
+});
+
+object!(classic::Join {
+    "member" => member: Option<MemberId>,
+    "instance" => instance: Option<InstanceId>,
+    "client" => client: Client,
+    "session_timeout_ms" => session_timeout_ms: u32,
+    "rebalance_timeout_ms" => rebalance_timeout_ms: u32,
+    "protocol_type" => protocol_type: String,
+    "protocols" => protocols: Vec<classic::Protocol>,
+    "subscription" => subscription: Subscription,
+    "id_first" => id_first: bool,
+    "can_skip_assignment" => can_skip_assignment: bool,
+});
+
+object!(classic::Protocol { "name" => name: String, "metadata" => metadata: Bytes });
+
+object!(classic::Caller {
+    "member" => member: MemberId,
+    "instance" => instance: Option<InstanceId>,
+    "generation" => generation: GenerationId,
+});
+
+object!(classic::Sync {
+    "by" => by: classic::Caller,
+    "protocol_type" => protocol_type: Option<String>,
+    "protocol" => protocol: Option<String>,
+    "assignments" => assignments: Vec<(MemberId, classic::Assigned)>,
+});
+
+object!(classic::Assigned { "bytes" => bytes: Bytes, "partitions" => partitions: Vec<PartitionKey> });
+
+tagged!(classic::Leaver {
+    "Member" => Member { "id" => id: MemberId, "instance" => instance: Option<InstanceId> },
+    "Instance" => Instance(value: InstanceId),
+});
+
+tagged!(classic::Answer {
+    "IdGiven" => IdGiven(value: MemberId),
+    "Joined" => Joined(value: Box<classic::Joined>),
+    "Synced" => Synced(value: classic::Synced),
+    "Done" => Done,
+    "Left" => Left(value: Vec<Result<(), group::Refusal>>),
+    "Committed" => Committed(value: Vec<Result<(), group::Refusal>>),
+});
+
+object!(classic::Joined {
+    "member" => member: MemberId,
+    "generation" => generation: GenerationId,
+    "protocol_type" => protocol_type: String,
+    "protocol" => protocol: String,
+    "leader" => leader: MemberId,
+    "skip_assignment" => skip_assignment: bool,
+    "members" => members: Vec<classic::JoinedMember>,
+});
+
+object!(classic::JoinedMember {
+    "id" => id: MemberId,
+    "instance" => instance: Option<InstanceId>,
+    "metadata" => metadata: Bytes,
+});
+
+object!(classic::Synced {
+    "protocol_type" => protocol_type: String,
+    "protocol" => protocol: String,
+    "assignment" => assignment: Bytes,
+});
+
+tagged!(GroupState {
+    "Empty" => Empty,
+    "Reconciling" => Reconciling,
+    "Stable" => Stable,
+    "Preparing" => Preparing,
+    "Completing" => Completing,
+});
+
+object!(GroupSummary {
+    "key" => key: GroupKey,
+    "kind" => kind: GroupKind,
+    "state" => state: GroupState,
+    "epoch" => epoch: GroupEpoch,
+    "assignor" => assignor: Assignor,
+    "members" => members: usize,
+    "empty_since_ms" => empty_since_ms: Option<i64>,
+    "agreed" => agreed: Option<Agreed>,
+});
+
+object!(Agreed { "protocol_type" => protocol_type: String, "protocol" => protocol: String });
+
+object!(GroupDescription {
+    "summary" => summary: GroupSummary,
+    "members" => members: Vec<MemberDescription>,
+    "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)>,
+});
+
+object!(MemberDescription {
+    "id" => id: MemberId,
+    "instance" => instance: Option<InstanceId>,
+    "client" => client: Client,
+    "subscription" => subscription: Subscription,
+    "session_timeout_ms" => session_timeout_ms: u32,
+    "rebalance_timeout_ms" => rebalance_timeout_ms: u32,
+    "epoch" => epoch: GroupEpoch,
+    "assigned" => assigned: Vec<PartitionKey>,
+    "revoking" => revoking: Vec<PartitionKey>,
+    "classic" => classic: Option<ClassicTexts>,
+});
+
+object!(ClassicTexts { "metadata" => metadata: Bytes, "assignment" => assignment: Bytes });
+
+tagged!(group::Refusal {
+    "NotCoordinator" => NotCoordinator,
+    "StorageFull" => StorageFull,
+    "UnknownMember" => UnknownMember { "group" => group: GroupKey, "member" => member: MemberId },
+    "StaleConnection" => StaleConnection {
+        "member" => member: MemberId,
+        "joined" => joined: GroupEpoch,
+        "current" => current: GroupEpoch,
+    },
+    "FencedInstance" => FencedInstance { "instance" => instance: InstanceId, "current" => current: MemberId },
+    "StaleEpoch" => StaleEpoch {
+        "topic" => topic: TopicName,
+        "partition" => partition: PartitionIdx,
+        "epoch" => epoch: GroupEpoch,
+        "since" => since: GroupEpoch,
+    },
+    "NotAssigned" => NotAssigned {
+        "topic" => topic: TopicName,
+        "partition" => partition: PartitionIdx,
+        "member" => member: MemberId,
+    },
+    "UnknownPartition" => UnknownPartition { "partition" => partition: PartitionKey },
+    "MetadataTooLong" => MetadataTooLong { "bytes" => bytes: usize },
+    "Timeout" => Timeout {
+        "field" => field: Cow<'static, str>,
+        "got_ms" => got_ms: u32,
+        "min_ms" => min_ms: u32,
+        "max_ms" => max_ms: u32,
+    },
+    "GroupNotFound" => GroupNotFound { "group" => group: GroupKey },
+    "GroupNotEmpty" => GroupNotEmpty { "group" => group: GroupKey, "members" => members: usize },
+    "TopicSubscribed" => TopicSubscribed { "group" => group: GroupKey, "topic" => topic: TopicName },
+    "OtherKind" => OtherKind { "group" => group: GroupKey },
+    "NoCommonProtocol" => NoCommonProtocol {
+        "group" => group: GroupKey,
+        "protocol_type" => protocol_type: String,
+        "protocols" => protocols: Vec<String>,
+    },
+    "RebalanceInProgress" => RebalanceInProgress { "group" => group: GroupKey },
+    "OtherGeneration" => OtherGeneration {
+        "member" => member: MemberId,
+        "generation" => generation: GenerationId,
+        "current" => current: GenerationId,
+    },
+    "UnknownInstance" => UnknownInstance { "group" => group: GroupKey, "instance" => instance: InstanceId },
+    "NoProtocol" => NoProtocol,
+    "TooManyProtocols" => TooManyProtocols { "count" => count: usize },
+    "MemberTooLarge" => MemberTooLarge { "bytes" => bytes: usize },
+    "MetadataTooLarge" => MetadataTooLarge { "bytes" => bytes: usize },
+    "AssignmentsTooLarge" => AssignmentsTooLarge { "bytes" => bytes: usize },
+    "TooManyMembers" => TooManyMembers { "group" => group: GroupKey },
+    "TooManyGroups" => TooManyGroups { "bytes" => bytes: usize, "bytes_max" => bytes_max: usize },
+});

@@ -1,0 +1,83 @@
+//! The encodings of forwarded appends and group requests.
+//!
+//! Each message has a protobuf field and a legacy JSON field, of which the sender fills one. A response has the encoding of
+//! its request, so brokers need not learn of a new feature level at the same time.
+
+mod legacy;
+mod proto;
+#[cfg(test)]
+mod tests;
+
+use bytes::Bytes;
+use headwater_core::metadata::SAFETY_LEVEL;
+use headwater_core::replica::{Acks, DuplicateIf, Order, PipelinePosition};
+use headwater_record::Offset;
+
+use self::legacy::Legacy;
+use self::proto::Proto;
+
+pub(crate) const APPEND: &str = "/headwater.internal.v1.ForwardService/Append";
+
+/// How a batch is to be appended.
+#[derive(Debug)]
+pub(crate) struct Terms {
+    pub(crate) acks: Acks,
+    pub(crate) expected_offset: Option<Offset>,
+    pub(crate) order: Option<Order>,
+    pub(crate) duplicate_if: DuplicateIf,
+    pub(crate) pipeline: PipelinePosition,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Encoding {
+    Protobuf,
+    LegacyJson,
+}
+
+impl Encoding {
+    /// The level never falls, and a broker that reads only JSON cannot run at [`SAFETY_LEVEL`].
+    pub(super) fn for_level(feature_level: u32) -> Encoding {
+        if feature_level >= SAFETY_LEVEL {
+            Encoding::Protobuf
+        } else {
+            Encoding::LegacyJson
+        }
+    }
+
+    /// Returns the values of the protobuf field and the JSON field.
+    pub(super) fn encode<P, T: Proto<P> + Legacy>(self, value: T) -> (Option<P>, Bytes) {
+        match self {
+            Encoding::Protobuf => (Some(value.into_proto()), Bytes::new()),
+            Encoding::LegacyJson => (None, legacy::encode(value)),
+        }
+    }
+}
+
+/// Decodes the field that the sender has filled.
+pub(super) fn decode<P, T: Proto<P> + Legacy>(
+    message: Option<P>,
+    json: &[u8],
+) -> Result<(T, Encoding), DecodeError> {
+    match message {
+        Some(message) => Ok((T::from_proto(message)?, Encoding::Protobuf)),
+        None => Ok((legacy::decode(json)?, Encoding::LegacyJson)),
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum DecodeError {
+    /// Protobuf drops a `oneof` case that the reader does not know, so the two cannot be told apart.
+    #[error("{0} is missing or of an unknown kind")]
+    Missing(&'static str),
+    #[error("invalid {name}: {reason}")]
+    Invalid { name: &'static str, reason: String },
+    #[error("invalid JSON: {0}")]
+    Json(#[from] serde_json::Error),
+}
+
+impl DecodeError {
+    fn invalid(name: &'static str, reason: impl ToString) -> DecodeError {
+        let reason = reason.to_string();
+        DecodeError::Invalid { name, reason }
+    }
+}

@@ -1,0 +1,74 @@
+//! The table for `forward_append.proto`.
+
+use headwater_core::replica::{Acks, DuplicateIf, Order, Outcome, PipelinePosition, Refusal};
+use headwater_proto::internal::v1::{self, Empty};
+
+use super::Proto;
+use crate::peer::forward::wire::{DecodeError, Terms};
+
+message!(Terms => AppendOptions {
+    acks => acks,
+    expected_offset => expected_offset,
+    order => order,
+    duplicate_if => duplicate_match,
+    pipeline => pipeline,
+});
+
+enumeration!(Acks => AppendAcks { None => None, Leader => Leader, All => All });
+
+message!(Order => StreamOrder { stream => stream, window => window, position => position });
+
+oneof!(DuplicateIf => DuplicateMatch in duplicate_match {
+    SameBytes => Bytes(Empty {}),
+    SameRecords { arrived_ms: timestamp_ms } => RecordsExceptTimestampMs(timestamp_ms),
+    SameSequences => Sequences(Empty {}),
+});
+
+enumeration!(PipelinePosition => PipelinePosition {
+    Unknown => Unspecified,
+    Behind => Later,
+    First => First,
+    Resent => Resent,
+});
+
+oneof!(Result<Outcome, Refusal> => AppendResult in append_result {
+    Ok(success) => Success(success),
+    Err(error) => Error(error),
+});
+
+oneof!(Outcome => AppendSuccess in append_success {
+    Appended { appended: batch, duplicate: duplicate } => Appended(Appended { batch, duplicate }),
+    StartMoved(offset) => LogStartOffset(offset),
+});
+
+message!(headwater_log::Appended => AppendedBatch {
+    base_offset => base_offset,
+    last_offset => last_offset,
+    append_time_ms => append_time_ms,
+});
+
+oneof!(Refusal => AppendError in append_error {
+    NotLeader => NotLeader(Empty {}),
+    TooLarge { got: bytes, max: bytes_max } => TooLarge(TooLarge { bytes, bytes_max }),
+    ControlBatch => ControlBatch(Empty {}),
+    Transactional => Transactional(Empty {}),
+    TimestampAhead { timestamp_ms: timestamp_ms, ahead_ms_max: difference_ms_max }
+        => TimestampTooNew(InvalidTimestamp { timestamp_ms, difference_ms_max }),
+    TimestampBehind { timestamp_ms: timestamp_ms, behind_ms_max: difference_ms_max }
+        => TimestampTooOld(InvalidTimestamp { timestamp_ms, difference_ms_max }),
+    OffsetMismatch { expected: expected, actual: actual } => OffsetMismatch(OffsetMismatch { expected, actual }),
+    OrderBroken => OrderBroken(Empty {}),
+    Fenced { current_epoch: current_epoch } => ProducerFenced(ProducerFenced { current_epoch }),
+    OutOfOrder { expected: expected, got: actual } => OutOfOrderSequence(OutOfOrderSequence { expected, actual }),
+    SequenceReused { base_sequence: base_sequence } => SequenceReused(SequenceReused { base_sequence }),
+    UnknownProducer => UnknownProducer(Empty {}),
+    TooManyProducers { max: max } => TooManyProducers(LimitExceeded { max }),
+    TooManyUnacked { max: max } => TooManyUnacknowledged(LimitExceeded { max }),
+    NotEnoughReplicas { in_sync: in_sync, min: min_in_sync }
+        => NotEnoughReplicas(NotEnoughReplicas { in_sync, min_in_sync }),
+    StorageFull => StorageFull(Empty {}),
+    AboveHighWatermark { asked: offset, high_watermark: high_watermark }
+        => AboveHighWatermark(AboveHighWatermark { offset, high_watermark }),
+    StorageFailed => StorageFailed(Empty {}),
+    OutcomeUnknown => OutcomeUnknown(Empty {}),
+});

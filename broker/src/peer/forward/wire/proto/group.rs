@@ -1,0 +1,232 @@
+//! The table for `forward_group.proto`.
+
+use headwater_core::group::{self, CommittedOffset, MemberId, Progress, Refusal, classic};
+use headwater_log::PartitionKey;
+use headwater_proto::internal::v1::{self, Empty, EntryResults};
+
+use super::Proto;
+use crate::peer::forward::GroupQuestion;
+use crate::peer::forward::wire::DecodeError;
+
+oneof!(GroupQuestion => CoordinatorRequest in coordinator_request {
+    Of(group, request) => Group(Group { group, request }),
+    List { namespace: namespace, after: after, max: limit } => List(List { namespace, after, limit }),
+});
+
+oneof!(Result<group::Answer, Refusal> => CoordinatorResult in coordinator_result {
+    Ok(response) => Response(response),
+    Err(error) => Error(error),
+});
+
+oneof!(group::Request => GroupRequest in group_request {
+    Join(join) => Join(join),
+    Heartbeat(member) => Heartbeat(member),
+    Leave(member) => Leave(member),
+    Commit { by: member, offsets: offsets } => Commit(Commit { member, offsets }),
+    FetchOffsets { partitions: partitions } => FetchOffsets(FetchOffsets { partitions }),
+    DeleteOffsets(partitions) => DeleteOffsets(partitions),
+    Classic(request) => Classic(request),
+    Describe => Describe(Empty {}),
+    Delete => Delete(Empty {}),
+});
+
+oneof!(group::Answer => GroupResponse in group_response {
+    Joined { joined: join_epoch, assignment: assignment, kept: retained }
+        => Joined(Joined { join_epoch, assignment, retained }),
+    Heartbeat(assignment) => Heartbeat(Heartbeat { assignment }),
+    Done => Done(Empty {}),
+    Partitions(results) => Partitions(EntryResults { results }),
+    Offsets(partitions) => Offsets(Offsets { partitions }),
+    Group(group) => Group(group),
+    Groups(groups) => Groups(Groups { groups }),
+    Classic(response) => Classic(response),
+});
+
+oneof!(Result<(), Refusal> => EntryResult in entry_result {
+    Ok(success) => Success(success),
+    Err(error) => Error(error),
+});
+
+pair!((PartitionKey, CommittedOffset) => PartitionOffset { partition, offset });
+
+message!(CommittedOffset => CommittedOffset {
+    offset => offset,
+    leader_epoch => leader_epoch,
+    metadata => metadata,
+    sentinel => sentinel,
+});
+
+pair!((PartitionKey, Progress) => PartitionProgress { partition, progress });
+
+oneof!(Progress => GroupProgress in group_progress {
+    Committed(offset) => Committed(offset),
+    Nowhere => NoOffset(Empty {}),
+    Added => NewPartition(Empty {}),
+});
+
+message!(group::Client => GroupClient { id => id, address => address });
+
+enumeration!(group::Assignor => GroupAssignor { Sticky => Sticky, Range => Range, RoundRobin => RoundRobin });
+
+message!(group::Join => ConsumerJoin {
+    member => member_id,
+    epoch => epoch,
+    instance => instance_id,
+    client => client,
+    subscription => subscription,
+    assignor => assignor,
+    session_timeout_ms => session_timeout_ms,
+    rebalance_timeout_ms => rebalance_timeout_ms,
+});
+
+message!(group::Caller => ConsumerIdentity {
+    member => member_id,
+    instance => instance_id,
+    joined => join_epoch,
+    epoch => epoch,
+});
+
+message!(group::Assignment => ConsumerAssignment { epoch => epoch, partitions => partitions });
+
+oneof!(classic::Request => ClassicRequest in classic_request {
+    Join { join: join, new_id: new_member_id } => Join(Join { join, new_member_id }),
+    Sync(sync) => Sync(sync),
+    Heartbeat(member) => Heartbeat(member),
+    Leave(members) => Leave(Leave { members }),
+    Commit { by: member, offsets: offsets } => Commit(Commit { member, offsets }),
+});
+
+oneof!(classic::Answer => ClassicResponse in classic_response {
+    IdGiven(member_id) => MemberIdRequired(member_id),
+    Joined(joined) => Joined(joined),
+    Synced(synced) => Synced(synced),
+    Done => Done(Empty {}),
+    Left(results) => Left(EntryResults { results }),
+    Committed(results) => Committed(EntryResults { results }),
+});
+
+message!(classic::Caller => ClassicIdentity { member => member_id, instance => instance_id, generation => generation });
+
+message!(classic::Join => ClassicJoin {
+    member => member_id,
+    instance => instance_id,
+    client => client,
+    session_timeout_ms => session_timeout_ms,
+    rebalance_timeout_ms => rebalance_timeout_ms,
+    protocol_type => protocol_type,
+    protocols => protocols,
+    subscription => subscription,
+    id_first => requires_known_member_id,
+    can_skip_assignment => supports_skip_assignment,
+});
+
+message!(classic::Protocol => ClassicProtocol { name => name, metadata => metadata });
+
+message!(classic::Joined => ClassicJoined {
+    member => member_id,
+    generation => generation,
+    protocol_type => protocol_type,
+    protocol => protocol,
+    leader => leader_id,
+    skip_assignment => skip_assignment,
+    members => members,
+});
+
+message!(classic::JoinedMember => ClassicMember { id => member_id, instance => instance_id, metadata => metadata });
+
+message!(classic::Sync => ClassicSync {
+    by => member,
+    protocol_type => protocol_type,
+    protocol => protocol,
+    assignments => assignments,
+});
+
+pair!((MemberId, classic::Assigned) => ClassicMemberAssignment { member_id, assignment });
+
+message!(classic::Assigned => ClassicAssignment { bytes => data, partitions => partitions });
+
+message!(classic::Synced => ClassicSynced {
+    protocol_type => protocol_type,
+    protocol => protocol,
+    assignment => assignment,
+});
+
+oneof!(classic::Leaver => ClassicLeave in classic_leave {
+    Member { id: member_id, instance: instance_id } => Member(Member { member_id, instance_id }),
+    Instance(instance_id) => InstanceId(instance_id),
+});
+
+enumeration!(group::GroupKind => GroupType { Consumer => Consumer, Classic => Classic });
+
+enumeration!(group::GroupState => GroupState {
+    Empty => Empty,
+    Reconciling => Reconciling,
+    Stable => Stable,
+    Preparing => PreparingRebalance,
+    Completing => CompletingRebalance,
+});
+
+message!(group::GroupDescription => GroupDescription { summary => summary, members => members, offsets => offsets });
+
+message!(group::GroupSummary => GroupSummary {
+    key => group,
+    kind => group_type,
+    state => state,
+    epoch => epoch,
+    assignor => assignor,
+    members => member_count,
+    empty_since_ms => empty_since_ms,
+    agreed => protocol,
+});
+
+message!(group::Agreed => SelectedProtocol { protocol_type => protocol_type, protocol => name });
+
+message!(group::MemberDescription => MemberDescription {
+    id => member_id,
+    instance => instance_id,
+    client => client,
+    subscription => subscription,
+    session_timeout_ms => session_timeout_ms,
+    rebalance_timeout_ms => rebalance_timeout_ms,
+    epoch => epoch,
+    assigned => assigned,
+    revoking => revoking,
+    classic => classic,
+});
+
+message!(group::ClassicTexts => ClassicMemberData { metadata => metadata, assignment => assignment });
+
+oneof!(Refusal => GroupError in group_error {
+    NotCoordinator => NotCoordinator(Empty {}),
+    StorageFull => StorageFull(Empty {}),
+    UnknownMember { group: group, member: member_id } => UnknownMember(UnknownMember { group, member_id }),
+    StaleConnection { member: member_id, joined: join_epoch, current: current_join_epoch }
+        => StaleConnection(StaleConnection { member_id, join_epoch, current_join_epoch }),
+    FencedInstance { instance: instance_id, current: current_member_id }
+        => FencedInstance(FencedInstance { instance_id, current_member_id }),
+    StaleEpoch { topic: topic, partition: partition, epoch: epoch, since: assigned_epoch }
+        => StaleEpoch(StaleEpoch { topic, partition, epoch, assigned_epoch }),
+    NotAssigned { topic: topic, partition: partition, member: member_id }
+        => NotAssigned(NotAssigned { topic, partition, member_id }),
+    UnknownPartition { partition: partition } => UnknownPartition(partition),
+    MetadataTooLong { bytes: bytes } => OffsetMetadataTooLarge(Size { bytes }),
+    Timeout { field: field, got_ms: timeout_ms, min_ms: min_ms, max_ms: max_ms }
+        => InvalidTimeout(InvalidTimeout { field, timeout_ms, min_ms, max_ms }),
+    GroupNotFound { group: group } => GroupNotFound(Group { group }),
+    GroupNotEmpty { group: group, members: member_count } => GroupNotEmpty(GroupNotEmpty { group, member_count }),
+    TopicSubscribed { group: group, topic: topic } => TopicSubscribed(TopicSubscribed { group, topic }),
+    OtherKind { group: group } => GroupTypeMismatch(Group { group }),
+    NoCommonProtocol { group: group, protocol_type: protocol_type, protocols: protocols }
+        => NoCommonProtocol(NoCommonProtocol { group, protocol_type, protocols }),
+    RebalanceInProgress { group: group } => RebalanceInProgress(Group { group }),
+    OtherGeneration { member: member_id, generation: generation, current: current_generation }
+        => IllegalGeneration(IllegalGeneration { member_id, generation, current_generation }),
+    UnknownInstance { group: group, instance: instance_id } => UnknownInstance(UnknownInstance { group, instance_id }),
+    NoProtocol => NoProtocol(Empty {}),
+    TooManyProtocols { count: count } => TooManyProtocols(TooManyProtocols { count }),
+    MemberTooLarge { bytes: bytes } => MemberMetadataTooLarge(Size { bytes }),
+    MetadataTooLarge { bytes: bytes } => GroupMetadataTooLarge(Size { bytes }),
+    AssignmentsTooLarge { bytes: bytes } => AssignmentsTooLarge(Size { bytes }),
+    TooManyMembers { group: group } => TooManyMembers(Group { group }),
+    TooManyGroups { bytes: bytes, bytes_max: bytes_max } => CoordinatorFull(CoordinatorFull { bytes, bytes_max }),
+});

@@ -1,0 +1,460 @@
+//! Every variant that cef6a7d knows, in the order of the golden files. Fields of one type differ in value, so a swap shows.
+
+use headwater_core::group::classic::{self, GenerationId};
+use headwater_core::group::{
+    self, Agreed, Assignment, Assignor, ClassicTexts, Client, CommittedOffset, GroupDescription,
+    GroupEpoch, GroupKey, GroupKind, GroupState, GroupSummary, InstanceId, MemberDescription,
+    MemberId, Progress, Subscription, TopicPattern,
+};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::names::TopicName;
+use headwater_core::replica::{
+    self, Acks, DuplicateIf, Order, OrderStream, Outcome, PipelinePosition,
+};
+use headwater_log::{Appended, PartitionKey};
+use headwater_record::{LeaderEpoch, Offset};
+use uuid::Uuid;
+
+use crate::peer::forward::{GroupQuestion, Terms};
+
+pub(super) fn append_options() -> Vec<Terms> {
+    let options = |acks, duplicate_if| Terms {
+        acks,
+        expected_offset: None,
+        order: None,
+        duplicate_if,
+        pipeline: PipelinePosition::Unknown,
+    };
+    vec![
+        options(Acks::None, DuplicateIf::SameBytes),
+        options(Acks::Leader, DuplicateIf::SameRecords { arrived_ms: -1 }),
+        Terms {
+            expected_offset: Some(Offset::ZERO),
+            order: Some(Order {
+                stream: OrderStream(u64::MAX),
+                window: 2,
+                position: 3,
+            }),
+            ..options(Acks::All, DuplicateIf::SameSequences)
+        },
+    ]
+}
+
+pub(super) fn append_results() -> Vec<Result<Outcome, replica::Refusal>> {
+    use replica::Refusal;
+    let appended = Appended {
+        base_offset: Offset::new(1),
+        last_offset: Offset::new(2),
+        append_time_ms: 3,
+    };
+    let successes = [
+        Outcome::Appended {
+            appended,
+            duplicate: true,
+        },
+        Outcome::StartMoved(Offset::MAX),
+    ];
+    let errors = [
+        Refusal::NotLeader,
+        Refusal::TooLarge { got: 2, max: 1 },
+        Refusal::ControlBatch,
+        Refusal::Transactional,
+        Refusal::TimestampAhead {
+            timestamp_ms: 1,
+            ahead_ms_max: 2,
+        },
+        Refusal::OffsetMismatch {
+            expected: Offset::new(1),
+            actual: Offset::new(2),
+        },
+        Refusal::OrderBroken,
+        Refusal::Fenced { current_epoch: -1 },
+        Refusal::OutOfOrder {
+            expected: 1,
+            got: 2,
+        },
+        Refusal::SequenceReused { base_sequence: 1 },
+        Refusal::UnknownProducer,
+        Refusal::TooManyProducers { max: 1 },
+        Refusal::TooManyUnacked { max: 1 },
+        Refusal::NotEnoughReplicas { in_sync: 1, min: 2 },
+        Refusal::StorageFull,
+        Refusal::AboveHighWatermark {
+            asked: Offset::new(2),
+            high_watermark: Offset::new(1),
+        },
+        Refusal::StorageFailed,
+        Refusal::OutcomeUnknown,
+    ];
+    successes
+        .map(Ok)
+        .into_iter()
+        .chain(errors.map(Err))
+        .collect()
+}
+
+pub(super) fn group_requests() -> Vec<GroupQuestion> {
+    use group::Request;
+    let caller = || group::Caller {
+        member: member("m"),
+        instance: Some(instance()),
+        joined: GroupEpoch(1),
+        epoch: GroupEpoch(2),
+    };
+    let join = |instance, assignor| {
+        Request::Join(Box::new(group::Join {
+            member: member("m"),
+            epoch: GroupEpoch(1),
+            instance,
+            client: client(),
+            subscription: subscription(),
+            assignor,
+            session_timeout_ms: 2,
+            rebalance_timeout_ms: 3,
+        }))
+    };
+    let requests = [
+        join(None, Assignor::Sticky),
+        join(Some(instance()), Assignor::Range),
+        join(None, Assignor::RoundRobin),
+        Request::Heartbeat(caller()),
+        Request::Leave(caller()),
+        Request::Commit {
+            by: Some(caller()),
+            offsets: offsets(),
+        },
+        Request::Commit {
+            by: None,
+            offsets: Vec::new(),
+        },
+        Request::FetchOffsets { partitions: None },
+        Request::FetchOffsets {
+            partitions: Some(Vec::new()),
+        },
+        Request::FetchOffsets {
+            partitions: Some(vec![partition(1)]),
+        },
+        Request::DeleteOffsets(vec![partition(1)]),
+        Request::Describe,
+        Request::Delete,
+    ];
+    let lists = [
+        GroupQuestion::List {
+            namespace: None,
+            after: None,
+            max: usize::MAX,
+        },
+        GroupQuestion::List {
+            namespace: Some("shop".into()),
+            after: Some(key()),
+            max: 1,
+        },
+    ];
+    requests
+        .into_iter()
+        .chain(classic_requests().into_iter().map(Request::Classic))
+        .map(|request| GroupQuestion::Of(key(), request))
+        .chain(lists)
+        .collect()
+}
+
+fn classic_requests() -> Vec<classic::Request> {
+    use classic::{Leaver, Request};
+    let caller = || classic::Caller {
+        member: member("m"),
+        instance: Some(instance()),
+        generation: GenerationId(-1),
+    };
+    let known = classic::Join {
+        member: Some(member("m")),
+        instance: Some(instance()),
+        client: client(),
+        session_timeout_ms: 1,
+        rebalance_timeout_ms: 2,
+        protocol_type: "consumer".into(),
+        protocols: vec![classic::Protocol {
+            name: "range".into(),
+            metadata: METADATA.into(),
+        }],
+        subscription: Subscription::of_topics(vec![topic()]).unwrap(),
+        id_first: true,
+        can_skip_assignment: false,
+    };
+    let new = classic::Join {
+        member: None,
+        instance: None,
+        subscription: Subscription::of_topics(Vec::new()).unwrap(),
+        id_first: false,
+        can_skip_assignment: true,
+        ..known.clone()
+    };
+    let assigned = classic::Assigned {
+        bytes: ASSIGNMENT.into(),
+        partitions: vec![partition(1)],
+    };
+    let join = |join| Request::Join {
+        join: Box::new(join),
+        new_id: member("new"),
+    };
+    vec![
+        join(known),
+        join(new),
+        Request::Sync(Box::new(classic::Sync {
+            by: caller(),
+            protocol_type: Some("consumer".into()),
+            protocol: Some("range".into()),
+            assignments: vec![(member("other"), assigned)],
+        })),
+        Request::Sync(Box::new(classic::Sync {
+            by: caller(),
+            protocol_type: None,
+            protocol: Some(String::new()),
+            assignments: Vec::new(),
+        })),
+        Request::Heartbeat(caller()),
+        Request::Leave(vec![
+            Leaver::Member {
+                id: member("m"),
+                instance: Some(instance()),
+            },
+            Leaver::Instance(instance()),
+        ]),
+        Request::Commit {
+            by: caller(),
+            offsets: offsets(),
+        },
+    ]
+}
+
+pub(super) fn group_results() -> Vec<Result<group::Answer, group::Refusal>> {
+    use group::Answer;
+    let assignment = || Assignment {
+        epoch: GroupEpoch(2),
+        partitions: vec![partition(1), partition(2)],
+    };
+    let entries = || vec![Ok(()), Err(group::Refusal::StorageFull)];
+    let (committed_partition, committed) = offsets().remove(0);
+    let states = [
+        GroupState::Empty,
+        GroupState::Reconciling,
+        GroupState::Stable,
+        GroupState::Preparing,
+    ];
+    let responses = [
+        Answer::Joined {
+            joined: GroupEpoch(1),
+            assignment: assignment(),
+            kept: vec![partition(2)],
+        },
+        Answer::Heartbeat(None),
+        Answer::Heartbeat(Some(assignment())),
+        Answer::Done,
+        Answer::Partitions(entries()),
+        Answer::Offsets(vec![
+            (committed_partition, Progress::Committed(committed)),
+            (partition(2), Progress::Nowhere),
+            (partition(3), Progress::Added),
+        ]),
+        Answer::Group(Box::new(classic_group())),
+        Answer::Groups(states.map(consumer_group).into()),
+        Answer::Classic(classic::Answer::IdGiven(member("m"))),
+        Answer::Classic(classic::Answer::Joined(Box::new(classic::Joined {
+            member: member("m"),
+            generation: GenerationId(1),
+            protocol_type: "consumer".into(),
+            protocol: "range".into(),
+            leader: member("leader"),
+            skip_assignment: true,
+            members: vec![classic::JoinedMember {
+                id: member("other"),
+                instance: Some(instance()),
+                metadata: METADATA.into(),
+            }],
+        }))),
+        Answer::Classic(classic::Answer::Synced(classic::Synced {
+            protocol_type: "consumer".into(),
+            protocol: "range".into(),
+            assignment: ASSIGNMENT.into(),
+        })),
+        Answer::Classic(classic::Answer::Done),
+        Answer::Classic(classic::Answer::Left(entries())),
+        Answer::Classic(classic::Answer::Committed(entries())),
+    ];
+    responses
+        .map(Ok)
+        .into_iter()
+        .chain(group_errors().into_iter().map(Err))
+        .collect()
+}
+
+fn consumer_group(state: GroupState) -> GroupDescription {
+    GroupDescription {
+        summary: GroupSummary {
+            key: key(),
+            kind: GroupKind::Consumer,
+            state,
+            epoch: GroupEpoch(1),
+            assignor: Assignor::Sticky,
+            members: 2,
+            empty_since_ms: Some(3),
+            agreed: None,
+        },
+        members: Vec::new(),
+        offsets: Vec::new(),
+    }
+}
+
+fn classic_group() -> GroupDescription {
+    GroupDescription {
+        summary: GroupSummary {
+            kind: GroupKind::Classic,
+            empty_since_ms: None,
+            agreed: Some(Agreed {
+                protocol_type: "consumer".into(),
+                protocol: "range".into(),
+            }),
+            ..consumer_group(GroupState::Completing).summary
+        },
+        members: vec![MemberDescription {
+            id: member("m"),
+            instance: Some(instance()),
+            client: client(),
+            subscription: subscription(),
+            session_timeout_ms: 1,
+            rebalance_timeout_ms: 2,
+            epoch: GroupEpoch(3),
+            assigned: vec![partition(1)],
+            revoking: vec![partition(2)],
+            classic: Some(ClassicTexts {
+                metadata: METADATA.into(),
+                assignment: ASSIGNMENT.into(),
+            }),
+        }],
+        offsets: offsets(),
+    }
+}
+
+fn group_errors() -> Vec<group::Refusal> {
+    use group::Refusal;
+    vec![
+        Refusal::NotCoordinator,
+        Refusal::StorageFull,
+        Refusal::UnknownMember {
+            group: key(),
+            member: member("m"),
+        },
+        Refusal::StaleConnection {
+            member: member("m"),
+            joined: GroupEpoch(1),
+            current: GroupEpoch(2),
+        },
+        Refusal::FencedInstance {
+            instance: instance(),
+            current: member("m"),
+        },
+        Refusal::StaleEpoch {
+            topic: topic(),
+            partition: PartitionIdx(1),
+            epoch: GroupEpoch(2),
+            since: GroupEpoch(3),
+        },
+        Refusal::NotAssigned {
+            topic: topic(),
+            partition: PartitionIdx(1),
+            member: member("m"),
+        },
+        Refusal::UnknownPartition {
+            partition: partition(1),
+        },
+        Refusal::MetadataTooLong { bytes: 1 },
+        Refusal::Timeout {
+            field: "session_timeout_ms".into(),
+            got_ms: 1,
+            min_ms: 2,
+            max_ms: 3,
+        },
+        Refusal::GroupNotFound { group: key() },
+        Refusal::GroupNotEmpty {
+            group: key(),
+            members: 1,
+        },
+        Refusal::TopicSubscribed {
+            group: key(),
+            topic: topic(),
+        },
+        Refusal::OtherKind { group: key() },
+        Refusal::NoCommonProtocol {
+            group: key(),
+            protocol_type: "consumer".into(),
+            protocols: vec!["range".into()],
+        },
+        Refusal::RebalanceInProgress { group: key() },
+        Refusal::OtherGeneration {
+            member: member("m"),
+            generation: GenerationId(1),
+            current: GenerationId(2),
+        },
+        Refusal::UnknownInstance {
+            group: key(),
+            instance: instance(),
+        },
+        Refusal::NoProtocol,
+        Refusal::TooManyProtocols { count: 1 },
+        Refusal::MemberTooLarge { bytes: 1 },
+        Refusal::MetadataTooLarge { bytes: 1 },
+        Refusal::AssignmentsTooLarge { bytes: 1 },
+        Refusal::TooManyMembers { group: key() },
+        Refusal::TooManyGroups {
+            bytes: 2,
+            bytes_max: 1,
+        },
+    ]
+}
+
+const METADATA: &[u8] = &[0, 1, 255];
+const ASSIGNMENT: &[u8] = &[128, 2];
+
+fn key() -> GroupKey {
+    GroupKey::new("shop", "a/\"é\"").unwrap()
+}
+
+fn member(id: &str) -> MemberId {
+    MemberId::new(id).unwrap()
+}
+
+fn instance() -> InstanceId {
+    InstanceId::new("static").unwrap()
+}
+
+fn topic() -> TopicName {
+    TopicName::parse("orders", "shop").unwrap()
+}
+
+fn partition(index: u32) -> PartitionKey {
+    let topic = Uuid::from_u128(0xabc);
+    PartitionKey { topic, index }
+}
+
+fn client() -> Client {
+    Client {
+        id: "client".into(),
+        address: "192.0.2.1".into(),
+    }
+}
+
+fn subscription() -> Subscription {
+    let pattern = TopicPattern::parse("order.*", "shop").unwrap();
+    Subscription::new(vec![topic()], Some(pattern)).unwrap()
+}
+
+fn offsets() -> Vec<(PartitionKey, CommittedOffset)> {
+    let full = CommittedOffset {
+        leader_epoch: Some(LeaderEpoch(0)),
+        metadata: "note".into(),
+        ..CommittedOffset::at(Offset::new(5))
+    };
+    vec![
+        (partition(1), full),
+        (partition(2), CommittedOffset::at(Offset::ZERO)),
+    ]
+}
