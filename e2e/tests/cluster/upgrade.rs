@@ -2,6 +2,9 @@
 //!
 //! `HEADWATER_RELEASED` names the directory with that release's programs. `cargo xtask prove upgrade` builds them.
 
+mod classic_member;
+mod forwarded;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -32,12 +35,21 @@ mod long {
     #[tokio::test(flavor = "multi_thread")]
     #[ignore = "needs the programs of the last release in HEADWATER_RELEASED"]
     async fn three_released_brokers_upgrade_one_at_a_time() {
-        let released = headwater_e2e::required_path(
-            "HEADWATER_RELEASED",
-            "a directory with the programs of the last release, or run `cargo xtask prove upgrade`",
-        );
-        super::upgrade(released).await;
+        super::upgrade(super::released()).await;
     }
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs the programs of the last release in HEADWATER_RELEASED"]
+    async fn no_forwarded_request_fails_during_an_upgrade_or_a_rollback() {
+        super::forwarded::upgrade(super::released().join("headwater-broker")).await;
+    }
+}
+
+fn released() -> PathBuf {
+    headwater_e2e::required_path(
+        "HEADWATER_RELEASED",
+        "a directory with the programs of the last release, or run `cargo xtask prove upgrade`",
+    )
 }
 
 async fn upgrade(released: PathBuf) {
@@ -65,13 +77,7 @@ async fn upgrade(released: PathBuf) {
         }
     }
 
-    WAIT.until("the feature level rises", async || {
-        match feature_levels(&fleet).await {
-            levels if levels == [FEATURE_LEVEL; 3] => Ok(()),
-            levels => Err(format!("the feature levels are {levels:?}")),
-        }
-    })
-    .await;
+    feature_level_rises(&fleet).await;
     for operation in [
         Operation::Join,
         Operation::Decommission(1),
@@ -107,6 +113,16 @@ async fn administer(fleet: &mut Fleet, records: &mut Records, upgraded: i32) {
     ] {
         operation.run_checked(fleet, records).await;
     }
+}
+
+async fn feature_level_rises(fleet: &Fleet) {
+    WAIT.until("the feature level rises", async || {
+        match feature_levels(fleet).await {
+            levels if levels == [FEATURE_LEVEL; 3] => Ok(()),
+            levels => Err(format!("the feature levels are {levels:?}")),
+        }
+    })
+    .await;
 }
 
 async fn feature_levels(fleet: &Fleet) -> Vec<i32> {

@@ -37,7 +37,11 @@ impl Fleet {
             program,
             ..BrokerOptions::default()
         };
-        let (brokers, secret) = start_cluster(vec![options; 3]);
+        Fleet::start_with(vec![options; 3], tier).await
+    }
+
+    pub(crate) async fn start_with(options: Vec<BrokerOptions>, tier: Option<TempDir>) -> Fleet {
+        let (brokers, secret) = start_cluster(options);
         let mut fleet = Fleet {
             brokers: BTreeMap::new(),
             _secret: secret,
