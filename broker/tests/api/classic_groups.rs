@@ -249,7 +249,7 @@ async fn the_largest_assignment_is_forwarded_to_the_coordinator_and_back() {
     let joined = listeners[0].join(join("large")).await;
     listeners.retain(|it| {
         let coordinator = it.broker.coordinator_of(&it.group);
-        coordinator != Some(it.broker.identity.broker_id)
+        coordinator != Some(it.broker.id())
     });
     let Listener {
         broker,
