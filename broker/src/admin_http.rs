@@ -1,4 +1,4 @@
-//! HTTP for machines that watch: metrics, liveness, readiness, version.
+//! HTTP endpoints for monitoring: metrics, liveness, readiness and version.
 
 #[cfg(test)]
 mod tests;
@@ -25,24 +25,22 @@ use tokio::time::timeout;
 use crate::limits::HTTP_CONNECTIONS_MAX;
 use crate::net::{Connection, Incoming, Places};
 
-/// How long a scrape that has begun may go on after the stop.
+/// Grace period for in-flight scrapes at shutdown.
 const STOP_GRACE: Duration = Duration::from_secs(1);
 
-/// Whether the broker serves, as its readiness says it.
+/// The state reported by the readiness endpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Readiness {
-    /// It serves.
     Ready,
-    /// It does not serve, for this reason.
+    /// The broker is not serving, for the given reason.
     NotReady(String),
 }
 
-/// What the handlers see.
+/// State shared by the HTTP handlers.
 #[derive(Clone, Debug)]
 pub struct AdminState {
-    /// Every number of this broker.
     pub registry: Arc<Registry>,
-    /// Followed by `/readyz`.
+    /// Served at `/readyz`.
     pub readiness: watch::Receiver<Readiness>,
 }
 

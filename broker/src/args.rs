@@ -59,10 +59,10 @@ pub struct Args {
 }
 
 impl Args {
-    /// Gathers what was written in the file, in `variables` and in these flags.
+    /// Collects the configuration layers: the file, `variables` and these flags.
     ///
     /// # Errors
-    /// When the configuration file cannot be read, or one of our variables is not Unicode.
+    /// When the configuration file cannot be read, or a `HEADWATER_*` variable is not Unicode.
     pub fn layers(
         &self,
         variables: impl Iterator<Item = (OsString, OsString)>,
@@ -72,7 +72,7 @@ impl Args {
             ..Layers::default()
         };
         for (name, value) in variables {
-            // Names of ours are ASCII; others are not looked at.
+            // `HEADWATER_*` names are ASCII; all other variables are ignored.
             let Some(name) = name.to_str().filter(|name| name.starts_with("HEADWATER_")) else {
                 continue;
             };
@@ -99,8 +99,8 @@ impl Args {
         Ok(layers)
     }
 
-    /// The key, the flag as it was written, and the value; `--set` first, for a flag of its own is
-    /// more deliberate.
+    /// Returns `(key, flag as written, value)` triples. `--set` comes first, so that a dedicated
+    /// flag overrides it.
     fn flags(&self) -> Vec<(String, String, String)> {
         let set = self
             .set

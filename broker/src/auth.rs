@@ -1,30 +1,32 @@
-//! Who asks, and whether they may. The shipped programs allow everything.
+//! Principals and authorisation. The shipped programs allow everything.
 
 use std::fmt;
 
 use headwater_core::group::GroupKey;
 use headwater_core::names::{ProducerName, TopicName};
 
-/// Who asks.
+/// The identity behind a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Principal {
     name: &'static str,
-    /// Goes to other brokers itself: it is told where they are, and nothing is handed on for it.
+    /// Whether the client connects to other brokers itself. It is redirected to them, and its
+    /// requests are never forwarded.
     is_direct: bool,
 }
 
 impl Principal {
-    /// Somebody who has not said who they are.
+    /// An unauthenticated client.
     pub fn anonymous() -> Principal {
         Principal::new("anonymous")
     }
 
-    /// The operator, by the cluster's secret.
+    /// The Kubernetes operator, authenticated by the cluster secret.
     pub fn operator() -> Principal {
         Principal::new("system:operator")
     }
 
-    /// Another broker of the cluster, by the same secret. What it has handed on is not handed on again.
+    /// Another broker of the cluster, authenticated by the cluster secret. Its requests are not
+    /// forwarded again.
     pub fn broker() -> Principal {
         Principal::new("system:broker").directly(true)
     }
@@ -36,12 +38,12 @@ impl Principal {
         }
     }
 
-    /// The same, who goes to other brokers itself or does not.
+    /// Returns this principal with the given direct-routing flag.
     pub fn directly(self, is_direct: bool) -> Principal {
         Principal { is_direct, ..self }
     }
 
-    /// Whether it goes to other brokers itself.
+    /// Whether the client connects to other brokers itself.
     pub fn is_direct(&self) -> bool {
         self.is_direct
     }
@@ -53,21 +55,21 @@ impl fmt::Display for Principal {
     }
 }
 
-/// What is asked for.
+/// The kind of operation to authorise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Append records to a topic, or write as a producer.
     Produce,
     /// Read records of a topic, or read as a group.
     Consume,
-    /// See settings, offsets and health.
+    /// Read settings, offsets and health.
     Describe,
     /// Create, change or delete a topic, or delete its records.
     Administer,
 }
 
 impl Action {
-    /// A verb, for messages.
+    /// Returns the verb used in error messages.
     pub fn verb(self) -> &'static str {
         match self {
             Action::Produce => "produce to",
@@ -78,29 +80,23 @@ impl Action {
     }
 }
 
-/// What it is done to.
+/// The target of an [`Action`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Resource<'a> {
-    /// The cluster as a whole: its brokers, their health, ids of producers.
+    /// The cluster as a whole: brokers, their health and producer ids.
     Cluster,
-    /// A topic.
     Topic(&'a TopicName),
-    /// A producer that is known by name.
+    /// A named producer.
     Producer(&'a ProducerName),
-    /// A consumer group.
     Group(&'a GroupKey),
 }
 
 /// A [`Resource`] without its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResourceKind {
-    /// The cluster.
     Cluster,
-    /// A topic.
     Topic,
-    /// A named producer.
     Producer,
-    /// A consumer group.
     Group,
 }
 
@@ -128,11 +124,11 @@ impl fmt::Display for Resource<'_> {
 
 /// Decides what a principal may do.
 pub trait Authorizer: Send + Sync + 'static {
-    /// Whether `principal` may do `action` on `resource`.
+    /// Whether `principal` may perform `action` on `resource`.
     fn allows(&self, principal: &Principal, action: Action, resource: Resource<'_>) -> bool;
 }
 
-/// Everybody may do everything.
+/// Allows every action for every principal.
 pub struct AllowAll;
 
 impl Authorizer for AllowAll {

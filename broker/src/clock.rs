@@ -1,4 +1,4 @@
-//! The clocks, read by drivers only; everything behind them takes [`Now`] as an argument.
+//! System clocks. Only drivers read them; all other code takes [`Now`] as an argument.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -9,42 +9,44 @@ use rustix::time::ClockId;
 
 use crate::limits::{CLOCK_DOUBT, CLOCK_JUMP_MAX, CLOCK_OFF_MAX};
 
-/// It goes on while the machine is suspended: a lease does not outlast a closed lid. Linux has two monotonic clocks, and the
-/// other one, which `Instant` reads, stands still.
+/// `CLOCK_BOOTTIME` keeps running while the machine is suspended, so a lease expires during a
+/// suspend. `CLOCK_MONOTONIC`, which `Instant` reads, does not.
 #[cfg(target_os = "linux")]
 const MONOTONIC: ClockId = ClockId::Boottime;
 #[cfg(not(target_os = "linux"))]
 const MONOTONIC: ClockId = ClockId::Monotonic;
 
-/// Monotonic and wall clock, and whether the wall clock can be trusted for retention. Clones share that.
+/// The monotonic and wall clocks, and whether the wall clock can be trusted for retention. Clones
+/// share that state.
 #[derive(Clone, Debug)]
 pub struct Clock {
-    /// By the monotonic clock.
+    /// Start time on the monotonic clock.
     started: Duration,
     trust: Arc<Mutex<Trust>>,
 }
 
-/// Why time retention waits for an hour, in which somebody can look whether the wall clock is right.
+/// The reason why time-based retention is paused for an hour, which lets an operator check the wall
+/// clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Doubt {
     /// The data directory was unused for more than a day.
     LongOff,
-    /// The wall clock has jumped against the monotonic one: it was set, or a virtual machine was paused by its host, which
-    /// stops both until somebody sets the wall clock right.
+    /// The wall clock jumped relative to the monotonic clock. Either it was set, or the host paused
+    /// the virtual machine, which stops both clocks until the wall clock is corrected.
     Jump,
 }
 
-/// What is believed of the wall clock.
+/// Detects wall clock anomalies.
 #[derive(Debug)]
 struct Trust {
-    /// What it showed when the monotonic clock was at 0.
+    /// Wall time at monotonic time 0.
     started_wall_ms: i64,
-    /// Why it is not trusted, and until when by the monotonic clock.
+    /// The current anomaly and the monotonic time at which it expires.
     doubt: Option<(Doubt, u64)>,
 }
 
 impl Trust {
-    /// `last_wall_ms` is the last wall time that the data directory saw.
+    /// `last_wall_ms` is the last wall time recorded in the data directory.
     fn start(started_wall_ms: i64, last_wall_ms: Option<i64>) -> Trust {
         let off_ms = last_wall_ms.map_or(0, |last| started_wall_ms.abs_diff(last));
         let is_long = off_ms > CLOCK_OFF_MAX.as_millis() as u64;
@@ -70,8 +72,8 @@ impl Trust {
 }
 
 impl Clock {
-    /// Starts the monotonic clock at 0. `last_wall_ms` is the last wall time that the data
-    /// directory saw.
+    /// Starts the monotonic clock at 0. `last_wall_ms` is the last wall time recorded in the data
+    /// directory.
     pub fn start(last_wall_ms: Option<i64>) -> Clock {
         Clock {
             started: monotonic(),
@@ -79,7 +81,7 @@ impl Clock {
         }
     }
 
-    /// Both clocks.
+    /// Reads both clocks.
     pub fn now(&self) -> Now {
         let elapsed = monotonic().saturating_sub(self.started);
         Now {
@@ -88,13 +90,13 @@ impl Clock {
         }
     }
 
-    /// Why time retention must not act now.
+    /// Returns the anomaly that currently pauses time-based retention, if any.
     pub fn doubt(&self) -> Option<Doubt> {
         let mut trust = self.trust.lock();
         trust.look(self.now())
     }
 
-    /// Whether time retention must not act now.
+    /// Whether time-based retention is currently paused.
     pub fn is_suspect(&self) -> bool {
         self.doubt().is_some()
     }
@@ -102,11 +104,11 @@ impl Clock {
 
 fn monotonic() -> Duration {
     let now = rustix::time::clock_gettime(MONOTONIC);
-    // It is never negative, and nanoseconds are below a second.
+    // Monotonic time is never negative, and `tv_nsec` is less than one second.
     Duration::new(now.tv_sec as u64, now.tv_nsec as u32)
 }
 
-/// Milliseconds since the epoch, by the wall clock.
+/// Wall time in milliseconds since the Unix epoch.
 pub fn wall_ms() -> i64 {
     let since = SystemTime::now()
         .duration_since(UNIX_EPOCH)
@@ -114,7 +116,7 @@ pub fn wall_ms() -> i64 {
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }
 
-/// The kernel's name for the time since the host was booted; empty where there is none.
+/// Returns the kernel's boot id, or an empty string if the platform has none.
 pub(crate) fn boot_id() -> String {
     let text = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
     text.trim().to_owned()
@@ -127,7 +129,7 @@ mod tests {
     const START_MS: i64 = 1_800_000_000_000;
     const MINUTE_MS: i64 = 60_000;
 
-    /// Looks when so much time has passed by the two clocks.
+    /// Runs a check after the given time has elapsed on each clock.
     fn look(trust: &mut Trust, monotonic_minutes: i64, wall_minutes: i64) -> Option<Doubt> {
         trust.look(Now {
             monotonic_ms: (monotonic_minutes * MINUTE_MS) as u64,
@@ -153,7 +155,7 @@ mod tests {
     #[test]
     fn retention_waits_for_an_hour_after_each_jump() {
         let mut trust = Trust::start(START_MS, None);
-        // A paused virtual machine whose clock is set right when it goes on.
+        // A paused virtual machine whose clock is corrected when it resumes.
         assert_eq!(look(&mut trust, 5, 5), None);
         assert_eq!(look(&mut trust, 6, 126), Some(Doubt::Jump));
         assert_eq!(look(&mut trust, 65, 185), Some(Doubt::Jump));

@@ -1,8 +1,9 @@
-//! Settings: one YAML file, `HEADWATER_*` variables and flags, in rising order, parsed once.
+//! Broker settings, parsed once from a YAML file, `HEADWATER_*` variables and flags, in increasing
+//! precedence.
 //!
-//! [`Layers`] name where values come from, [`RawConfig`] holds the winning text of every key with
-//! its [`Origin`], and [`Settings`] is what the rest of the broker sees. Nothing behind this module
-//! checks a setting again.
+//! [`Layers`] holds the sources, [`RawConfig`] the effective text of every key with its [`Origin`],
+//! and [`Settings`] the typed values that the rest of the broker uses. No other module validates a
+//! setting again.
 
 #[cfg(test)]
 mod documentation;

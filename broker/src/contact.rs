@@ -25,22 +25,22 @@ const ISOLATED: &str = "this broker cannot reach the quorum, which may be workin
 /// This broker's contact with the metadata quorum.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Contact {
-    /// It is in the quorum, or lost it only a moment ago.
+    /// The broker is in contact with the quorum, or lost contact only a moment ago.
     #[default]
     Connected,
-    /// No majority works, so no other broker would serve clients better.
+    /// No majority is available, so no other broker would serve clients better.
     NoQuorum,
-    /// A majority works without it, or may do so.
+    /// A majority is, or may be, working without this broker.
     Isolated,
 }
 
-/// The result of asking another voter.
+/// The result of probing another voter.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Probe {
     InQuorum,
-    /// It has no quorum either, or it is known to be down.
+    /// The voter has no quorum either, or is known to be down.
     NotInQuorum,
-    /// A dead host and a broken network look the same.
+    /// No response. A dead host and a broken network are indistinguishable.
     Silent,
 }
 
@@ -126,7 +126,7 @@ async fn probe(parts: &MonitorParts, peer: BrokerId) -> Probe {
     }
 }
 
-/// Whether the peer refused the request or the connection, or its name has no address.
+/// Whether the peer rejected the request or the connection, or its name does not resolve.
 fn is_down(status: &Status) -> bool {
     let is_refused = |error: &(dyn Error + 'static)| {
         let kind = error.downcast_ref().map(io::Error::kind);

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use parking_lot::Mutex;
 
-/// Compares the table of a document in `docs/reference` between `<!-- NAME -->` and `<!-- end of NAME -->`. With the variable
-/// `HEADWATER_BLESS` it is written there.
+/// Compares `expected` with the table between `<!-- NAME -->` and `<!-- end of NAME -->` in a
+/// document in `docs/reference`. Overwrites the table instead if `HEADWATER_BLESS` is set.
 pub(crate) fn assert_table(document: &str, name: &str, expected: &str) {
     // Tests run in parallel, and one document can have several tables.
     static FILES: Mutex<()> = Mutex::new(());

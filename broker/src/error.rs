@@ -1,4 +1,5 @@
-//! Why the broker refuses a request, in its own words, with all that clients are told of it. Each protocol only maps codes.
+//! Protocol-independent request errors, with all details that clients receive. Each protocol only
+//! maps them to its codes.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -16,31 +17,30 @@ use uuid::Uuid;
 
 use crate::auth::ResourceKind;
 
-/// Why a request, or one entry of it, was refused.
+/// The reason why a request, or one of its entries, was rejected.
 #[derive(Debug, thiserror::Error)]
 pub enum BrokerError {
-    /// A field of the request is wrong.
+    /// A request field is invalid.
     #[error("{field}: {message}")]
     Invalid {
         /// Path of the field, as in the proto.
         field: String,
-        /// What is wrong, the limit, what to do.
+        /// The problem, the limit and the remedy.
         message: String,
     },
-    /// A setting is wrong.
+    /// A setting is invalid.
     #[error("{name} {problem}")]
     Setting {
-        /// The setting, as the protocol calls it.
+        /// Name of the setting in the request's protocol.
         name: String,
-        /// What is wrong, the limit, what to do; read after the name.
+        /// The problem, the limit and the remedy, phrased to follow the name.
         problem: String,
     },
-    /// A name is wrong.
+    /// A name is invalid.
     #[error("{field}: {source}")]
     Name {
         /// Path of the field, as in the proto.
         field: &'static str,
-        /// What is wrong with it.
         source: NameError,
     },
     /// Kafka rejects a new topic whose name differs from an existing one only in `.` and `_`.
@@ -53,83 +53,68 @@ pub enum BrokerError {
         /// The existing topic.
         other: String,
     },
-    /// Bytes are not a batch, or records do not make one.
+    /// The bytes are not a valid batch, or the records do not form one.
     #[error("the batch is not valid: {0}")]
     Batch(#[from] RecordError),
-    /// No such topic.
     #[error("topic {topic} does not exist{}", suggestion(nearest))]
     TopicNotFound {
-        /// What was asked for.
         topic: String,
-        /// Names that look like it.
+        /// Similar names of existing topics.
         nearest: Vec<String>,
     },
-    /// The topic that was meant is gone, and another one has its name.
+    /// The requested topic was deleted, and a new topic has the same name.
     #[error("topic {topic} was deleted and created again, with id {id}")]
     TopicReplaced {
-        /// The topic.
         topic: String,
-        /// The present one's.
+        /// Id of the current topic.
         id: Uuid,
     },
-    /// No such partition.
     #[error("topic {topic} has partitions 0 to {}, not {partition}", partitions - 1)]
     PartitionNotFound {
-        /// The topic.
         topic: String,
-        /// What was asked for.
         partition: i32,
-        /// How many there are.
+        /// The topic's partition count.
         partitions: u32,
     },
-    /// The partition is there, but its log could not be opened.
+    /// The partition exists, but its log could not be opened.
     #[error("partition {partition} of topic {topic} is offline; GetHealth says why")]
     PartitionOffline {
-        /// The topic.
         topic: String,
-        /// The partition.
         partition: u32,
     },
     /// Another broker leads the partition.
     #[error("partition {partition} of topic {topic} is led by broker {leader}")]
     LedElsewhere {
-        /// The topic.
         topic: String,
-        /// The partition.
         partition: u32,
-        /// Who leads it.
         leader: BrokerId,
-        /// Where clients connect to that one; empty if it is not known.
+        /// The leader's client address; empty if unknown.
         address: String,
     },
-    /// The replica has refused.
+    /// The replica rejected the request.
     #[error("{refusal} (topic {topic}, partition {partition})")]
     Refused {
-        /// The topic.
         topic: String,
-        /// The partition.
         partition: u32,
-        /// Why.
         refusal: Refusal,
     },
-    /// Another broker has refused what was handed on to it.
+    /// Another broker rejected a forwarded request.
     #[error("{message}")]
     Told {
-        /// Its reason.
         reason: Reason,
-        /// Its words, with what to do.
+        /// The remote broker's message, including the remedy.
         message: String,
-        /// Facts by name.
+        /// Structured error details, by name.
         facts: HashMap<String, String>,
-        /// The records that cannot be read, if that is what is wrong.
+        /// The unreadable offsets, if the error is a data loss.
         lost: Option<Range<Offset>>,
     },
-    /// The reader's leader epoch is not the leader's.
+    /// The reader's leader epoch differs from the leader's.
     #[error("leader epoch is {}, the request says {}", actual.0, asked.0)]
     WrongEpoch {
-        /// What the reader knows.
+        /// The epoch in the request.
         asked: LeaderEpoch,
-        /// What is so.
+        /// The leader's current epoch.
         actual: LeaderEpoch,
     },
     /// The offset cannot be read.
@@ -138,11 +123,8 @@ pub enum BrokerError {
          are {start} to {end}"
     )]
     OffsetOutOfRange {
-        /// The topic.
         topic: String,
-        /// The partition.
         partition: u32,
-        /// What was asked for.
         asked: i64,
         /// The log start offset.
         start: Offset,
@@ -152,56 +134,46 @@ pub enum BrokerError {
     /// Reading from the log failed.
     #[error("reading topic {topic}, partition {partition} failed: {source}")]
     Read {
-        /// The topic.
         topic: String,
-        /// The partition.
         partition: u32,
-        /// Why.
         source: LogError,
     },
-    /// A batch is whole and cannot be opened.
+    /// A batch is intact but cannot be decoded.
     #[error("a batch of topic {topic}, partition {partition} cannot be decoded: {source}")]
     Unreadable {
-        /// The topic.
         topic: String,
-        /// The partition.
         partition: u32,
-        /// Its records.
+        /// Offsets of the batch's records.
         range: Range<Offset>,
-        /// Why.
         source: RecordError,
     },
     /// Reading from the tier failed.
     #[error("reading topic {topic}, partition {partition} failed: {source}")]
     Tier {
-        /// The topic.
         topic: String,
-        /// The partition.
         partition: u32,
-        /// Why.
         source: TierError,
     },
-    /// There is no tier.
+    /// No tier is configured.
     #[error("this cluster has no tier; set tier.url to upload sealed segments to object storage")]
     TierNotConfigured,
-    /// The metadata has refused a change.
+    /// The metadata state machine rejected a change.
     #[error(transparent)]
     Metadata(#[from] Refused),
     /// No majority of the quorum can be reached.
     #[error("the metadata quorum has no leader")]
     NoQuorum,
-    /// The quorum's leader was lost while it had the command.
+    /// The quorum lost its leader while the command was in flight.
     #[error("the quorum lost its leader; the change may or may not be applied")]
     CommandUnknown,
     /// Another broker coordinates the group.
     #[error("the group is coordinated by broker {leader}")]
     CoordinatedElsewhere {
-        /// Who does.
         leader: BrokerId,
-        /// Where clients connect to that one; empty if it is not known.
+        /// The coordinator's client address; empty if unknown.
         address: String,
     },
-    /// The coordinator of a group has refused.
+    /// The group coordinator rejected the request.
     #[error(transparent)]
     Group(Box<group::Refusal>),
     /// The client has sent more than its credit.
@@ -209,10 +181,10 @@ pub enum BrokerError {
     CreditExceeded {
         /// Bytes in flight.
         unacked: usize,
-        /// The bound.
+        /// Maximum bytes in flight.
         credit: usize,
     },
-    /// The broker is about to stop.
+    /// The broker is shutting down.
     #[error("the broker is about to stop")]
     Draining,
     /// The disk is full; the metadata could not grow.
@@ -221,16 +193,12 @@ pub enum BrokerError {
     /// The data directory has failed.
     #[error("the data directory has failed: {0}")]
     StorageFailed(String),
-    /// The authoriser says no.
+    /// The authoriser denied the request.
     #[error("{principal} may not {action} {resource}")]
     Denied {
-        /// Who.
         principal: String,
-        /// What.
         action: &'static str,
-        /// On what kind of thing.
         kind: ResourceKind,
-        /// On what.
         resource: String,
     },
 }
@@ -242,7 +210,7 @@ impl From<group::Refusal> for BrokerError {
 }
 
 impl BrokerError {
-    /// A field of the request is wrong.
+    /// Creates an error for an invalid request field.
     pub fn invalid(field: impl Into<String>, message: impl Into<String>) -> BrokerError {
         BrokerError::Invalid {
             field: field.into(),
@@ -261,7 +229,7 @@ impl From<KafkaConfigError> for BrokerError {
 }
 
 impl BrokerError {
-    /// The stable reason.
+    /// Returns the stable, machine-readable reason.
     pub fn reason(&self) -> Reason {
         match self {
             BrokerError::Invalid { .. } => Reason::InvalidField,
@@ -305,7 +273,7 @@ impl BrokerError {
         }
     }
 
-    /// What is wrong, and what to do.
+    /// Returns the error message, followed by the remedy.
     pub fn message(&self) -> String {
         match self.reason().remedy() {
             _ if matches!(self, BrokerError::Told { .. }) => self.to_string(),
@@ -314,7 +282,7 @@ impl BrokerError {
         }
     }
 
-    /// Path of the field that is at fault, if one is.
+    /// Returns the path of the invalid field, if any.
     pub fn field(&self) -> Option<&str> {
         match self {
             BrokerError::Invalid { field, .. } => Some(field),
@@ -328,7 +296,7 @@ impl BrokerError {
         }
     }
 
-    /// The records that cannot be read, if that is what is wrong. Readers can go on after them.
+    /// Returns the unreadable offsets if the error is a data loss. Readers can resume after them.
     pub fn lost(&self) -> Option<&Range<Offset>> {
         match self {
             BrokerError::Unreadable { range, .. }
@@ -345,7 +313,7 @@ impl BrokerError {
         }
     }
 
-    /// The facts by name, for programs.
+    /// Returns the machine-readable error details, by name.
     pub fn facts(&self) -> Facts {
         let mut facts = match self {
             BrokerError::TopicNotFound { topic, nearest } => {

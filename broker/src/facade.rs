@@ -1,7 +1,8 @@
-//! What a broker does, in its own words: the one place that all listeners call.
+//! The broker's protocol-independent operations, called by all listeners.
 //!
-//! A call names its principal and asks the authoriser, or takes a [`Route`] that such a call gave out. It takes its share of
-//! the memory before it holds bytes. Offsets, order and durability are decided behind it, in `headwater-core`.
+//! A call either passes its principal to the authoriser, or takes a [`Route`] returned by a call
+//! that did. It reserves memory before it holds any bytes. Offsets, ordering and durability are
+//! decided one layer below, in `headwater-core`.
 
 mod admin;
 mod cluster;
@@ -57,51 +58,43 @@ use crate::session::Session;
 use crate::storage::Storage;
 use crate::tier::BrokerTier;
 
-/// The name under which brokers register the address for clients.
+/// The listener name under which brokers register their client address.
 pub const CLIENT_LISTENER: &str = "client";
 
-/// Who a broker is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BrokerIdentity {
-    /// The cluster.
     pub cluster_id: ClusterId,
-    /// The broker.
     pub broker_id: BrokerId,
 }
 
 /// The dependencies of a [`Broker`].
 pub(crate) struct BrokerParts {
-    /// What it runs with.
     pub(crate) settings: Arc<Settings>,
-    /// Who it is.
     pub(crate) identity: BrokerIdentity,
-    /// The address that clients are told, `host:port`.
+    /// The address advertised to clients, `host:port`.
     pub(crate) advertised: String,
     /// The cluster's metadata.
     pub(crate) metadata: MetadataHandle,
-    /// Whether the quorum still counts on this broker.
+    /// The broker's session with the metadata quorum.
     pub(crate) session: Session,
-    /// Whether the data directory is well.
+    /// Health of the data directory.
     pub(crate) storage: Arc<Storage>,
-    /// Counters.
     pub(crate) metrics: Metrics,
-    /// What was found at the start and has not gone away.
+    /// Findings from startup that still apply.
     pub(crate) findings: Findings,
     /// Object storage for sealed segments.
     pub(crate) tier: Option<Arc<BrokerTier>>,
-    /// The partitions.
+    /// This broker's partitions.
     pub(crate) registry: Arc<Registry>,
-    /// Coordinators of groups.
+    /// Group coordinators.
     pub(crate) groups: Arc<Groups>,
-    /// The way of requests to other brokers; `None` without one.
+    /// Forwards requests to other brokers; `None` if there is no route to any.
     pub(crate) forwarding: Option<Arc<Forwarding>>,
-    /// The clocks.
     pub(crate) clock: Clock,
-    /// Decides who may do what.
     pub(crate) authorizer: Box<dyn Authorizer>,
-    /// What requests and answers may hold.
+    /// Memory budgets for requests and responses.
     pub(crate) memory: Memory,
-    /// Turns true when the broker is about to stop.
+    /// Becomes `true` when the broker starts shutting down.
     pub(crate) draining: watch::Receiver<bool>,
     /// Written by the contact monitor.
     pub(crate) contact: watch::Sender<Contact>,
@@ -129,15 +122,15 @@ pub struct Broker {
     shared: Shared,
 }
 
-/// What calls share besides the broker's parts.
+/// Caches, locks and counters shared between calls.
 #[derive(Default)]
 struct Shared {
-    /// Held by whoever looks for a time on the disk. Searches of the tier take turns of their own: they have a time limit,
-    /// and one on the disk may read for long.
+    /// Serializes timestamp lookups on disk. Lookups in the tier are queued separately, because
+    /// they have a time limit and a disk lookup may read for a long time.
     searching: Arc<Mutex<()>>,
     opening: fetch::Openings,
     validations: validate::Validations,
-    /// Held while the feature level is raised for more producers.
+    /// Held while the feature level is raised to allow more producers.
     raising: Arc<Mutex<()>>,
     tails: TailCache,
     missing_topics: MissingTopics,
@@ -184,29 +177,29 @@ impl Broker {
         self.clock.now()
     }
 
-    /// Turns true when the broker is about to stop.
+    /// Returns a receiver that becomes `true` when the broker starts shutting down.
     pub fn draining(&self) -> watch::Receiver<bool> {
         self.draining.clone()
     }
 
-    /// The metadata as of now.
+    /// Returns the current metadata image.
     pub fn image(&self) -> Arc<Image> {
         self.metadata.image()
     }
 
-    /// Reads a topic's name; a bare one is in the default namespace.
+    /// Parses a topic name. A name without a namespace is in the default namespace.
     pub fn topic_name(&self, field: &'static str, name: &str) -> Result<TopicName, BrokerError> {
         TopicName::parse(name, &self.settings.default_namespace)
             .map_err(|source| BrokerError::Name { field, source })
     }
 
-    /// The way of requests to other brokers.
+    /// Returns the forwarder. Panics if there is none.
     fn forwarding(&self) -> &Arc<Forwarding> {
         let forwarding = self.forwarding.as_ref();
-        forwarding.expect("ways to other brokers are only given out where there is one")
+        forwarding.expect("remote routes exist only if forwarding is set up")
     }
 
-    /// Refuses what a principal may not do.
+    /// Returns an error unless `principal` may perform `action` on `resource`.
     pub fn authorize(
         &self,
         principal: &Principal,
@@ -229,13 +222,13 @@ impl Broker {
         self.authorizer.allows(principal, action, resource)
     }
 
-    /// Whether something is shown to a principal. Lists leave out what is not.
+    /// Whether `resource` is visible to `principal`. Listings omit resources that are not.
     pub fn may_describe(&self, principal: &Principal, resource: Resource<'_>) -> bool {
         self.authorizer
             .allows(principal, Action::Describe, resource)
     }
 
-    /// A topic that exists and may be used.
+    /// Looks up a topic and authorises `action` on it.
     pub fn topic<'a>(
         &self,
         image: &'a Image,

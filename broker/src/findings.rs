@@ -1,4 +1,4 @@
-//! What is wrong with the broker, why, and what to do.
+//! Health findings: the broker's problems, their causes and their remedies.
 
 mod missing_topics;
 mod reason;
@@ -16,34 +16,32 @@ pub use reason::FindingReason;
 
 const TOPICS_NAMED_MAX: usize = 8;
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// Worth knowing.
+    /// Informational; no action is needed.
     Info,
-    /// Needs somebody soon.
+    /// Needs an operator's attention soon.
     Warning,
     /// Something does not work, or data is at risk.
     Critical,
 }
 
-/// One thing that is wrong.
+/// A health problem, with its remedy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// What sort of thing.
     pub reason: FindingReason,
-    /// How bad.
     pub severity: Severity,
-    /// What it is about.
+    /// The affected resource, such as a partition or a broker.
     pub subject: String,
-    /// What is wrong, and why.
+    /// The problem and its cause.
     pub message: String,
-    /// What to do.
+    /// The recommended action.
     pub remedy: String,
 }
 
 impl Finding {
-    /// A finding with the severity and the remedy of its reason.
+    /// Creates a finding with its reason's default severity and remedy.
     pub fn new(
         reason: FindingReason,
         subject: impl Into<String>,
@@ -58,7 +56,7 @@ impl Finding {
         }
     }
 
-    /// The same with a remedy of its own.
+    /// Overrides the default remedy.
     pub fn with_remedy(self, remedy: impl Into<String>) -> Finding {
         Finding {
             remedy: remedy.into(),
@@ -87,14 +85,15 @@ impl Finding {
                 ..self
             },
             false => Finding {
-                message: format!("{cause}; records may be lost in partitions without another replica, as in {}", names.join(", ")),
+                message: format!("{cause}; records may be lost in partitions without another replica, for \
+                     example in {}", names.join(", ")),
                 remedy: "produce the missing records again, and raise the replication factor; a restart clears this finding".to_owned(),
                 ..self
             },
         }
     }
 
-    /// Records below the sync mark that cannot be read.
+    /// A finding for unreadable records below the sync mark.
     pub fn damage(topic: &str, partition: u32, range: &Range<Offset>) -> Finding {
         Finding::new(
             FindingReason::DataLoss,
@@ -103,7 +102,7 @@ impl Finding {
         )
     }
 
-    /// An object of the tier that is missing or altered.
+    /// A finding for a tier object that is missing or altered.
     pub fn lost_object(
         topic: &str,
         partition: u32,
@@ -125,16 +124,16 @@ fn shown(range: &Range<Offset>) -> String {
     format!("{} to {}", range.start, range.end.get().saturating_sub(1))
 }
 
-/// Findings that were made once, mostly when the data directory was opened, and stay until the
-/// broker is started again.
+/// Findings that are raised once, mostly when the data directory is opened, and remain until they
+/// are resolved or the broker restarts.
 #[derive(Clone, Default)]
 pub struct Findings(Arc<Mutex<Vec<Finding>>>);
 
-/// Findings that are kept; the rest is in the log.
+/// Maximum number of stored findings. Further ones are only logged.
 const FINDINGS_MAX: usize = 1_000;
 
 impl Findings {
-    /// Keeps a finding, and logs it; once, however often it is made.
+    /// Stores and logs a finding, unless an identical one is already stored.
     pub fn add(&self, finding: Finding) {
         let mut findings = self.0.lock();
         if findings.contains(&finding) {
@@ -158,18 +157,17 @@ impl Findings {
         }
     }
 
-    /// Forgets the findings of a fault that was repaired.
+    /// Removes the findings of a repaired fault.
     pub fn remove(&self, reason: FindingReason, subject: &str) {
         let is_meant = |finding: &Finding| finding.reason == reason && finding.subject == subject;
         self.0.lock().retain(|finding| !is_meant(finding));
     }
 
-    /// Forgets the findings whose cause is gone.
+    /// Removes the findings whose cause no longer exists.
     pub fn resolve(&self, is_resolved: impl Fn(&Finding) -> bool) {
         self.0.lock().retain(|finding| !is_resolved(finding));
     }
 
-    /// All of them.
     pub fn list(&self) -> Vec<Finding> {
         self.0.lock().clone()
     }

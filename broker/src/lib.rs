@@ -1,10 +1,11 @@
-//! The Headwater broker: gRPC in front, storage threads behind.
+//! The Headwater broker: the async shell between the network and the storage threads.
 //!
-//! A request comes in by `grpc/`, is turned into domain terms there, passes the [`facade`] (who
-//! may, how much memory) and reaches the partition's storage thread in [`partition`]. What happens
-//! to it is decided in `headwater-core` and `headwater-log`; this crate only carries.
+//! A request arrives in `grpc/`, is translated to domain types there, passes the [`facade`]
+//! (authorisation, memory limits) and reaches the partition's storage thread in [`partition`]. All
+//! decisions about it are made in `headwater-core` and `headwater-log`; this crate only does I/O
+//! and routing.
 //!
-//! [`start`] runs a broker inside a program, [`run`] until it is told to stop.
+//! [`start`] embeds a broker in a program. [`run`] runs one until shutdown.
 
 pub mod admin_http;
 pub mod args;
@@ -46,16 +47,17 @@ pub use startup::{Running, start, start_with_authorizer};
 
 use crate::config::Settings;
 
-/// Runs a broker until `shutdown` is done or its data directory fails. The caller is expected to exit then.
+/// Runs a broker until `shutdown` completes or its data directory fails. The caller is expected to
+/// exit afterwards.
 ///
 /// # Errors
-/// When the data directory cannot be opened, an address cannot be listened on, or the data
-/// directory fails.
+/// When the data directory cannot be opened, an address cannot be bound, or the data directory
+/// fails.
 pub async fn run(settings: Settings, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
     tokio::pin!(shutdown);
     let broker = tokio::select! {
         broker = start(settings) => broker?,
-        // Nothing was acknowledged yet; what was begun the next start finishes.
+        // Nothing has been acknowledged yet, and the next start completes any unfinished work.
         () = &mut shutdown => return Ok(()),
     };
     let mut failure = broker.failure();

@@ -1,4 +1,4 @@
-//! `headwater-broker` as a program of its own. Releases ship a link to `headwater` under this name.
+//! `headwater-broker` as a standalone program. Releases ship a link to `headwater` under this name.
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

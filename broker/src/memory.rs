@@ -1,7 +1,8 @@
-//! The broker's memory: the limit, its division, and who holds how much of it.
+//! The broker's memory: the limit, its division into shares, and reservations.
 //!
-//! Each share has a type of its own, and none can use up another's: requests that were received ([`Ingest`]), answers that
-//! were not taken ([`Answers`]), and the cluster's own work ([`Peers`]), which goes on however busy clients are.
+//! Each share has its own type, and none can exhaust another: received requests ([`Ingest`]),
+//! unsent responses ([`ResponseBudget`]), and the cluster's internal work ([`PeerBudget`]), which
+//! continues however busy clients are.
 
 mod answers;
 mod beyond;
@@ -25,15 +26,15 @@ pub use split::{
     Needs, PARTITION_BYTES, TooSmall, UPLOAD_BYTES,
 };
 
-/// The shares that requests and answers take their bytes from.
+/// The shares from which requests and responses reserve memory.
 pub struct Memory {
-    /// Requests of clients, until they are answered.
+    /// Client requests, until they are completed.
     pub ingest: Ingest,
-    /// Answers to clients, until they are taken.
+    /// Responses to clients, until they are sent.
     pub answers: Answers,
-    /// The cluster's own requests, until they are answered.
+    /// The cluster's internal requests, until they are completed.
     pub peers: Peers,
-    /// Requests that other brokers have handed on, until they are answered.
+    /// Requests forwarded by other brokers, until they are completed.
     pub handed_on: Ingest,
     /// Fetch responses from leaders, until their batches are appended.
     pub followers: FollowerMemory,
@@ -42,7 +43,8 @@ pub struct Memory {
 }
 
 impl Memory {
-    /// Shares as the settings divide them. Reads of the tier have a part of the memory for answers, if there is one.
+    /// Creates the shares of `split`. With a tier, part of the response memory is set aside for
+    /// tier reads.
     pub fn new(split: &MemorySplit, has_tier: bool) -> Memory {
         Memory {
             ingest: Ingest::new(split.produce_bytes),

@@ -1,7 +1,7 @@
-//! Numbers for Prometheus, with the terms of `docs/concepts.md` and units in their names.
+//! Prometheus metrics, named with the terms of `docs/concepts.md` and with units.
 //!
 //! [`Metrics`] is a bundle of cheap handles that share their values when cloned. It registers with
-//! a registry that is passed in, so that two brokers in one process do not share numbers.
+//! a registry that is passed in, so that two brokers in one process do not share metrics.
 
 mod cluster;
 mod findings;
@@ -26,13 +26,13 @@ use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 use process::ProcessCollector;
 
-/// The reason of an error: one of the stable words in the answers.
+/// The stable error reason, as in responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct ReasonLabel {
     reason: &'static str,
 }
 
-/// A method of the API.
+/// The name of an API method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct MethodLabel {
     method: &'static str,
@@ -43,12 +43,12 @@ struct VersionLabel {
     version: &'static str,
 }
 
-/// All numbers of one broker.
+/// All metrics of one broker.
 #[derive(Clone, Debug)]
 pub struct Metrics {
     produced: Traffic,
     fetched: Traffic,
-    /// Batches that were refused.
+    /// Produced batches that were rejected.
     refused: Counter,
     errors: Family<ReasonLabel, Counter>,
     request_seconds: Family<MethodLabel, Histogram>,
@@ -56,69 +56,66 @@ pub struct Metrics {
     sync_seconds: Histogram,
     sync_partitions: Histogram,
     recovery: Recovery,
-    /// Segments that retention or delete-records has unlinked.
+    /// Local segments deleted by retention, delete-records or after upload.
     pub segments_deleted: Counter,
-    /// Bytes of those segments.
+    /// Bytes of the deleted segments.
     pub deleted_bytes: Counter,
-    /// Topics of the cluster.
     pub topics: Gauge,
-    /// Partitions with a replica here.
+    /// Partitions with a replica on this broker.
     pub partitions: Gauge,
-    /// Partitions that this broker leads.
     pub leaders: Gauge,
     /// Partitions whose log could not be opened.
     pub partitions_offline: Gauge,
-    /// 1 while this broker leads the quorum that decides the metadata.
+    /// 1 while this broker leads the metadata quorum.
     pub quorum_leader: Gauge,
-    /// Bytes of all segments here.
+    /// Bytes of all local segments.
     pub log_bytes: Gauge,
-    /// Segments here.
+    /// Number of local segments.
     pub segments: Gauge,
     /// Free bytes on the file system of the data directory.
     pub disk_free_bytes: Gauge,
-    /// Size of that file system.
+    /// Size of the data directory's file system.
     pub disk_size_bytes: Gauge,
-    /// 1 while produce is refused with STORAGE_FULL.
+    /// 1 while produce requests are rejected with `STORAGE_FULL`.
     pub storage_full: Gauge,
-    /// Client connections.
     pub connections: Gauge,
-    /// Connections closed at once because there were too many.
+    /// Connections rejected because of the connection limit.
     pub connections_refused: Counter,
-    /// Bytes of batches received and not yet answered.
+    /// Memory reserved for produce requests that are not yet acknowledged.
     pub produce_in_flight_bytes: Gauge,
-    /// Bytes of batches read and not yet taken.
+    /// Memory reserved for fetch responses that are not yet sent.
     pub fetch_in_flight_bytes: Gauge,
     /// An estimate, which the groups' share of the memory limits.
     pub groups_memory_bytes: Gauge,
-    /// Findings that GetHealth would tell now.
+    /// The findings that `GetHealth` currently reports.
     pub findings: FindingMetrics,
     /// Brokers, partitions and quorum of the whole cluster.
     pub cluster: ClusterMetrics,
-    /// Segments that are in the tier's store and verified.
+    /// Segments uploaded to the tier and verified.
     pub tier_segments_uploaded: Counter,
-    /// Bytes of those segments.
+    /// Bytes of the uploaded segments.
     pub tier_uploaded_bytes: Counter,
-    /// Bytes of batches that readers were given from the tier.
+    /// Bytes of batches read from the tier for clients.
     pub tier_read_bytes: Counter,
-    /// Objects that nothing named any more and that were deleted.
+    /// Unreferenced objects deleted from the tier.
     pub tier_objects_deleted: Counter,
-    /// Objects that a check found missing or altered.
+    /// Objects that a verification found missing or altered.
     pub tier_problems: Counter,
-    /// Bytes of sealed segments that are not in the tier.
+    /// Bytes of sealed segments that await upload.
     pub tier_backlog_bytes: Gauge,
-    /// Segments of them.
+    /// Number of sealed segments that await upload.
     pub tier_backlog_segments: Gauge,
-    /// How long the oldest of them has waited.
+    /// Age of the oldest sealed segment that awaits upload.
     pub tier_backlog_age_seconds: Gauge,
-    /// Consumer groups that this broker coordinates, and how far behind they are.
+    /// The consumer groups that this broker coordinates, and their lag.
     pub groups: GroupMetrics,
-    /// 1 while the tier's store does not do as asked.
+    /// 1 while object store requests fail.
     pub tier_unreachable: Gauge,
-    /// Bytes of what was read from the tier that are kept in memory.
+    /// Bytes of tier data cached in memory.
     pub tier_cache_bytes: Gauge,
 }
 
-/// What went one way.
+/// Traffic counters for one direction.
 #[derive(Clone, Debug)]
 struct Traffic {
     records: Counter,
@@ -126,19 +123,19 @@ struct Traffic {
     bytes: Counter,
 }
 
-/// What was found when logs were opened.
+/// Results of log recovery.
 #[derive(Clone, Debug)]
 struct Recovery {
     scanned_bytes: Counter,
     cut_bytes: Counter,
     cut_partitions: Counter,
     damaged_ranges: Counter,
-    /// The sum of the times; opening runs on several threads.
+    /// Summed over the threads that open logs.
     seconds: Counter<f64, std::sync::atomic::AtomicU64>,
 }
 
 impl Metrics {
-    /// Makes the numbers, all zero, and registers them.
+    /// Creates and registers all metrics.
     pub fn register(registry: &mut Registry) -> Metrics {
         let ours = &mut Names(registry.sub_registry_with_prefix("headwater"));
         let build: Family<VersionLabel, Gauge> =
@@ -148,33 +145,33 @@ impl Metrics {
         let metrics = Metrics {
             produced: Traffic::register(ours, "produced", "appended for clients"),
             fetched: Traffic::register(ours, "fetched", "sent to clients"),
-            refused: ours.add("refused_batches", "Batches that were not appended"),
-            errors: ours.add("errors", "Errors told to clients, by reason"),
+            refused: ours.add("refused_batches", "Produced batches that were rejected"),
+            errors: ours.add("errors", "Errors returned to clients, by reason"),
             request_seconds: ours.add_seconds(
                 "request_duration",
-                "Time from a call's arrival to its answer, by method; not for streams",
+                "Time from a gRPC call's arrival to its response, by method; excludes streams",
                 Family::new_with_constructor(latency_histogram),
             ),
             append_seconds: ours.add_seconds(
                 "append_duration",
-                "Time to write one turn's batches",
+                "Time to append one step's batches to a partition, excluding the sync",
                 latency_histogram(),
             ),
             sync_seconds: ours.add_seconds(
                 "sync_duration",
-                "Time of one group commit",
+                "Duration of one group commit, which syncs several partitions together",
                 latency_histogram(),
             ),
             sync_partitions: ours.add_as(
                 "sync_partitions",
-                "Partitions in a group commit",
+                "Partitions synced in one group commit",
                 Histogram::new(exponential_buckets(1.0, 2.0, 12)),
             ),
             recovery: Recovery::register(ours),
-            segments_deleted: ours.add("segments_deleted", "Segments unlinked"),
-            deleted_bytes: ours.add_bytes("segments_deleted", "Bytes of the segments unlinked"),
-            topics: ours.add("topics", "Topics of the cluster"),
-            partitions: ours.add("partitions", "Partitions with a replica here"),
+            segments_deleted: ours.add("segments_deleted", "Segments deleted from the local disk"),
+            deleted_bytes: ours.add_bytes("segments_deleted", "Bytes of segments deleted from the local disk"),
+            topics: ours.add("topics", "Topics in the cluster"),
+            partitions: ours.add("partitions", "Partitions with a replica on this broker"),
             leaders: ours.add("leaders", "Partitions that this broker leads"),
             partitions_offline: ours.add(
                 "partitions_offline",
@@ -182,28 +179,29 @@ impl Metrics {
             ),
             quorum_leader: ours.add(
                 "quorum_leader",
-                "1 while this broker leads the quorum that decides the metadata",
+                "1 while this broker leads the metadata quorum",
             ),
-            log_bytes: ours.add_bytes("log", "Bytes in the segments of all logs here"),
-            segments: ours.add("segments", "Segments of all logs here"),
+            log_bytes: ours.add_bytes("log", "Bytes of all segments on this broker's disk"),
+            segments: ours.add("segments", "Segments on this broker's disk"),
             disk_free_bytes: ours
-                .add_bytes("disk_free", "Free on the file system of the data directory"),
+                .add_bytes("disk_free", "Free bytes on the data directory's file system"),
             disk_size_bytes: ours
-                .add_bytes("disk_size", "Size of the file system of the data directory"),
+                .add_bytes("disk_size", "Size of the data directory's file system"),
             storage_full: ours.add(
                 "storage_full",
-                "1 while produce is refused with STORAGE_FULL",
+                "1 while produce requests are rejected with STORAGE_FULL",
             ),
-            connections: ours.add("connections", "Client connections"),
+            connections: ours.add("connections", "Open client connections"),
             connections_refused: ours.add(
                 "connections_refused",
-                "Connections closed at once because there were too many",
+                "Connections rejected because the connection limit was reached",
             ),
             produce_in_flight_bytes: ours
-                .add_bytes("produce_in_flight", "Batches received and not yet answered"),
+                .add_bytes("produce_in_flight", "Bytes of memory reserved for client requests that were received and not \
+                     yet acknowledged"),
             fetch_in_flight_bytes: ours.add_bytes(
                 "fetch_in_flight",
-                "Batches read and not yet taken by the client",
+                "Bytes of memory reserved for fetch responses that are not yet sent",
             ),
             groups_memory_bytes: ours.add_bytes(
                 "groups_memory",
@@ -213,48 +211,48 @@ impl Metrics {
             cluster: ClusterMetrics::register(ours),
             tier_segments_uploaded: ours.add(
                 "tier_segments_uploaded",
-                "Segments that are in the tier's store and verified",
+                "Segments uploaded to the tier and verified",
             ),
             tier_uploaded_bytes: ours.add_bytes(
                 "tier_uploaded",
-                "Segments that are in the tier's store and verified",
+                "Bytes of segments uploaded to the tier and verified",
             ),
             tier_read_bytes: ours
-                .add_bytes("tier_read", "Batches that readers were given from the tier"),
+                .add_bytes("tier_read", "Bytes of batches read from the tier for clients"),
             tier_objects_deleted: ours.add(
                 "tier_objects_deleted",
-                "Objects of the tier that nothing named any more and that were deleted",
+                "Unreferenced objects deleted from the tier",
             ),
             tier_problems: ours.add(
                 "tier_problems",
-                "Objects of the tier that a check found missing or altered",
+                "Tier objects that a verification found missing or altered",
             ),
             tier_backlog_bytes: ours
-                .add_bytes("tier_backlog", "Sealed segments that are not in the tier"),
+                .add_bytes("tier_backlog", "Bytes of sealed segments that await upload to the tier"),
             tier_backlog_segments: ours.add(
                 "tier_backlog_segments",
-                "Sealed segments that are not in the tier",
+                "Sealed segments that await upload to the tier",
             ),
             tier_backlog_age_seconds: ours.add_seconds(
                 "tier_backlog_age",
-                "How long the oldest sealed segment that is not in the tier has waited",
+                "Age of the oldest sealed segment that awaits upload to the tier",
                 Gauge::default(),
             ),
             groups: GroupMetrics::register(ours),
             tier_unreachable: ours.add(
                 "tier_unreachable",
-                "1 while the tier's store does not do as asked",
+                "1 while object store requests fail",
             ),
             tier_cache_bytes: ours.add_bytes(
                 "tier_cache",
-                "What was read from the tier and is kept in memory",
+                "Bytes of tier data and metadata cached in memory",
             ),
         };
         registry.register_collector(Box::new(ProcessCollector));
         metrics
     }
 
-    /// One batch that a client has sent, and whether it was appended.
+    /// Records one produced batch, and whether it was appended.
     pub fn observe_produce(&self, records: u32, bytes: usize, appended: bool) {
         if appended {
             self.produced.observe(records.into(), 1, bytes);
@@ -263,36 +261,36 @@ impl Metrics {
         }
     }
 
-    /// Batches that a client was sent.
+    /// Records batches sent to a client.
     pub fn observe_fetch(&self, records: u64, batches: u64, bytes: usize) {
         self.fetched.observe(records, batches, bytes);
     }
 
-    /// An error that a client was told.
+    /// Records an error returned to a client.
     pub fn observe_error(&self, reason: Reason) {
         let reason = reason.name();
         self.errors.get_or_create(&ReasonLabel { reason }).inc();
     }
 
-    /// A call that was answered.
+    /// Records the latency of a completed call.
     pub fn observe_request(&self, method: &'static str, elapsed: Duration) {
         self.request_seconds
             .get_or_create(&MethodLabel { method })
             .observe(elapsed.as_secs_f64());
     }
 
-    /// A turn has written batches.
+    /// Records the duration of a replica step that appended batches.
     pub fn observe_append(&self, elapsed: Duration) {
         self.append_seconds.observe(elapsed.as_secs_f64());
     }
 
-    /// A group commit of so many partitions.
+    /// Records a group commit of `partitions` partitions.
     pub fn observe_sync(&self, elapsed: Duration, partitions: usize) {
         self.sync_seconds.observe(elapsed.as_secs_f64());
         self.sync_partitions.observe(partitions as f64);
     }
 
-    /// A log was opened.
+    /// Records the recovery of one log.
     pub fn observe_recovery(&self, report: &RecoveryReport, elapsed: Duration) {
         let recovery = &self.recovery;
         recovery.scanned_bytes.inc_by(report.scanned_bytes);
@@ -305,7 +303,7 @@ impl Metrics {
     }
 }
 
-/// Makes metrics under their names.
+/// Creates metrics and registers them under their names.
 struct Names<'a>(&'a mut Registry);
 
 impl Names<'_> {
@@ -351,18 +349,18 @@ impl Traffic {
 impl Recovery {
     fn register(ours: &mut Names<'_>) -> Recovery {
         Recovery {
-            scanned_bytes: ours.add_bytes("recovery_scanned", "Read while logs were opened"),
+            scanned_bytes: ours.add_bytes("recovery_scanned", "Bytes scanned during log recovery"),
             cut_bytes: ours.add_bytes(
                 "recovery_cut",
-                "Cut above sync marks while logs were opened",
+                "Bytes truncated above sync marks during log recovery",
             ),
             cut_partitions: ours.add(
                 "recovery_cut_partitions",
-                "Partitions whose log was cut above its sync mark",
+                "Partitions whose log was truncated above its sync mark during recovery",
             ),
             damaged_ranges: ours.add(
                 "recovery_damaged_ranges",
-                "Ranges below sync marks that were found damaged",
+                "Damaged offset ranges found below sync marks during log recovery",
             ),
             seconds: ours.add_seconds(
                 "recovery_duration",
@@ -373,7 +371,7 @@ impl Recovery {
     }
 }
 
-/// 10 us to 2.6 s: from a write into the page cache to a disk that stalls.
+/// Buckets from 10 us to 2.6 s, covering a write to the page cache up to a stalled disk.
 fn latency_histogram() -> Histogram {
     Histogram::new(exponential_buckets(0.000_01, 4.0, 10))
 }

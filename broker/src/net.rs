@@ -1,4 +1,5 @@
-//! Connections, whatever protocol they speak: accepted up to a bound, counted, and ended where a reader holds up others.
+//! Protocol-independent connection handling: limits and counts connections, and closes those whose
+//! reader blocks others.
 
 mod accept;
 mod connection;

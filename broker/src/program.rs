@@ -10,11 +10,11 @@ use crate::args::Args;
 use crate::config::{ConfigError, Machine, RawConfig, Settings, print};
 use crate::telemetry;
 
-/// Stopped on request.
+/// Exit status after a requested stop.
 const STOPPED: u8 = 0;
-/// Could not start, or had to stop; also the end without grace after a second signal.
+/// Exit status if the broker could not start or had to stop, and after a second signal.
 const FAILED: u8 = 1;
-/// Wrong flags or settings. Clap uses the same.
+/// Exit status for invalid flags or settings, the same as clap's.
 const USAGE: u8 = 2;
 
 /// Runs a broker with the arguments of this process.
@@ -49,12 +49,13 @@ fn serve(settings: Settings) -> anyhow::Result<()> {
         let stop = stop_signal()?;
         crate::run(settings, stop).await
     });
-    // A start that was interrupted still has threads that wait for the quorum, with the runtime's timers.
+    // After an interrupted start, threads may still wait for the quorum on the runtime's timers.
     std::mem::forget(runtime);
     served
 }
 
-/// Done at the first SIGTERM or SIGINT; the second ends the process at once.
+/// Returns a future that completes at the first SIGTERM or SIGINT. A second signal exits the
+/// process immediately.
 fn stop_signal() -> io::Result<impl Future<Output = ()>> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -62,11 +63,11 @@ fn stop_signal() -> io::Result<impl Future<Output = ()>> {
         let name = either(&mut terminate, &mut interrupt).await;
         tracing::info!(
             signal = name,
-            "stopping; a second signal ends the process at once"
+            "stopping; a second signal exits immediately"
         );
         tokio::spawn(async move {
             let name = either(&mut terminate, &mut interrupt).await;
-            tracing::warn!(signal = name, "ending without a clean stop");
+            tracing::warn!(signal = name, "exiting without a clean shutdown");
             std::process::exit(FAILED.into());
         });
     })
@@ -80,7 +81,7 @@ async fn either(terminate: &mut Signal, interrupt: &mut Signal) -> &'static str 
 }
 
 fn fail(status: u8, error: &anyhow::Error) -> ExitCode {
-    // If standard error is gone there is nobody left to tell.
+    // If standard error is closed, the error cannot be reported.
     let _ = writeln!(io::stderr(), "headwater-broker: {error:#}");
     status.into()
 }

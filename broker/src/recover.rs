@@ -17,7 +17,7 @@ use crate::clock::boot_id;
 use crate::tier::metadata_head;
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
 
-/// The survivor's copy of a partition, according to its own metadata.
+/// The state of the survivor's copy of a partition, according to its own metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LocalCopy {
@@ -32,9 +32,8 @@ pub enum LocalCopy {
 /// One partition before the recovery.
 #[derive(Debug, Serialize)]
 pub struct PartitionPlan {
-    /// Includes the groups topic.
+    /// The topic's name; may be the groups topic.
     pub topic: String,
-    /// Its index.
     pub partition: u32,
     /// The copy on this disk.
     pub local_copy: LocalCopy,
@@ -45,23 +44,22 @@ pub struct PartitionPlan {
 /// The effects of a recovery.
 #[derive(Debug, Serialize)]
 pub struct Plan {
-    /// The survivor.
+    /// The surviving broker.
     pub broker_id: u32,
-    /// Retired permanently.
+    /// Brokers that are retired permanently.
     pub brokers_given_up: Vec<u32>,
     /// Term of the last metadata entry on this disk.
     pub term: u64,
-    /// Its index. Later changes are lost.
+    /// Index of that entry. Later changes are lost.
     pub index: u64,
     /// False if this broker is already the only one.
     pub is_needed: bool,
-    /// Receives the old metadata files.
+    /// The directory that receives the old metadata files.
     pub backup_dir: PathBuf,
-    /// Every partition.
     pub partitions: Vec<PartitionPlan>,
-    /// Needed for topics whose own minimum ISR exceeds one.
+    /// Commands that make topics with a minimum ISR above one writable again.
     pub commands_for_writes: Vec<String>,
-    /// Restore the replication factors once new brokers have joined.
+    /// Commands that restore the replication factors once new brokers have joined.
     pub commands_for_replicas: Vec<String>,
 }
 
@@ -126,7 +124,7 @@ impl Recovery {
         Ok(())
     }
 
-    /// Changes nothing.
+    /// Computes the effects of the recovery without changing anything.
     pub fn plan(&self) -> Plan {
         let Survivor { image, last, .. } = &self.survivor;
         let others = image.brokers().filter(|broker| broker.id != self.own);
@@ -195,7 +193,8 @@ fn commands(image: &Image) -> (Vec<String>, Vec<String>) {
     (writes, replicas)
 }
 
-/// Keeps the finished copy of an interrupted run, whose vote file is still the original.
+/// Backs up the metadata directory. A complete backup from an interrupted run is kept, because its
+/// vote file is still the original.
 fn back_up(dir: &Path, backup: &Path) -> std::io::Result<()> {
     if !backup.exists() {
         let partial = dir.join("metadata.partial");

@@ -1,10 +1,11 @@
-//! A new broker from a bucket alone: topics, settings, records up to what was in the tier, producer state.
+//! Restores a new broker from a bucket alone: topics, settings, tiered records and producer state.
 //!
-//! The new cluster has a UUID of its own and writes under that alone, but for a fence or a hold before the old cluster's
-//! objects, which its first manifests name.
-//! `docs/format/tier.md` ("Rebuilding a cluster") says which objects count, `docs/format/metadata.md` in which order the
-//! directory is filled. Until the last step a file in the directory says that it is unfinished: no broker starts on it,
-//! and the same restore begins anew there.
+//! The new cluster has its own UUID and writes only under that prefix. The exception is a fence or
+//! a hold on the old cluster's objects, which the new cluster's first manifests reference.
+//! `docs/format/tier.md` ("Rebuilding a cluster") defines which objects are used, and
+//! `docs/format/metadata.md` the order in which the directory is filled. Until the last step, a
+//! marker file flags the directory as unfinished: no broker starts on it, and running the same
+//! restore again starts over.
 
 mod directory;
 mod groups;
@@ -42,43 +43,46 @@ use groups::Groups;
 use partition::{Counters, Survey};
 use source::Source;
 
-/// Memory for manifests, pages and footers, and for the batches behind the newest producer snapshot.
+/// Cache for manifests, pages and footers, and for the batches after the newest producer snapshot.
 const CACHE: CacheLimits = CacheLimits {
     chunk_bytes: 64 << 20,
     meta_bytes: 64 << 20,
 };
 
-/// Partitions that are looked at at once.
+/// Number of partitions processed concurrently.
 const PARTITIONS_AT_ONCE: usize = 8;
 
-/// Producer ids that are passed over: those that the old cluster may have handed out behind what the bucket knows.
+/// Number of producer ids to skip, because the old cluster may have allocated ids that the bucket
+/// does not record.
 const PRODUCER_IDS_PASSED_OVER: i64 = 1_000_000;
 
-/// What to restore, and where to.
+/// The source, destination and options of a restore.
 pub struct RestoreOptions {
-    /// Where the old cluster's objects are: its `tier.url`.
+    /// The old cluster's `tier.url`.
     pub from: String,
-    /// Directory with the credentials, as the setting `tier.credentials_dir`.
+    /// Directory with credential files, like the setting `tier.credentials_dir`.
     pub credentials_dir: Option<PathBuf>,
-    /// Data directory of the new broker; absent or empty, or what an unfinished restore has left.
+    /// Data directory of the new broker. It must be absent, empty, or left by an unfinished
+    /// restore.
     pub data_dir: PathBuf,
-    /// Which cluster, if the bucket holds several.
+    /// The cluster to restore, if the bucket holds several.
     pub cluster: Option<Uuid>,
-    /// Take the old cluster's objects over: it is kept from writing, and what is garbage of its objects is deleted later.
+    /// Whether to take ownership of the old cluster's objects. The old cluster is fenced, and its
+    /// unreferenced objects are deleted later.
     pub adopt: bool,
-    /// Read every object whole and compare checksums, instead of looking for it and its length.
+    /// Whether to read every object and verify its checksums, instead of checking only its
+    /// existence and length.
     pub checksums: bool,
-    /// Only say what would be restored.
+    /// Whether to only report what would be restored.
     pub dry_run: bool,
-    /// Hears how far it is.
+    /// Called with progress updates.
     pub progress: OnProgress,
-    /// For tests alone.
     #[doc(hidden)]
     pub testing: Testing,
 }
 
 impl RestoreOptions {
-    /// From a bucket into a directory, with nothing else asked for.
+    /// Creates the default options for restoring from a bucket into a directory.
     pub fn new(from: &str, data_dir: PathBuf) -> RestoreOptions {
         RestoreOptions {
             from: from.to_owned(),
@@ -94,72 +98,69 @@ impl RestoreOptions {
     }
 }
 
-/// For tests alone: what cannot be waited for, and a stop as by a crash.
+/// Test hooks: a shorter wait, and a simulated crash.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Testing {
-    /// Instead of the ten minutes behind the fence.
+    /// Overrides the ten-minute wait after writing the fence.
     pub adopt_wait: Option<Duration>,
     /// Stops right before this step.
     pub stop_before: Option<Step>,
 }
 
-/// Steps of a restore, in their order.
+/// The steps of a restore, in order.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// The fence, if the old cluster's objects are taken over.
+    /// Write the fence, if the old cluster's objects are adopted.
     Fence,
-    /// The hold, if they are not.
+    /// Write the hold, if they are not adopted.
     Hold,
-    /// The first manifests of the new cluster.
+    /// Write the new cluster's first manifests.
     Manifests,
-    /// The directory's identity and logs.
+    /// Write the directory's identity and logs.
     Logs,
-    /// The metadata.
+    /// Write the metadata.
     Metadata,
-    /// The directory is finished.
+    /// Mark the directory as finished.
     Finish,
 }
 
-/// Hears how far a restore is.
+/// Callback for the progress of a restore.
 pub type OnProgress = Arc<dyn Fn(Progress) + Send + Sync>;
 
-/// How far a restore is.
+/// A progress update of a restore.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
-    /// Manifests are read and objects looked at: so many so far.
+    /// Manifests are being read and objects checked. The counts are cumulative.
     Checked {
-        /// Partitions that are done.
         partitions: usize,
-        /// Of so many.
         partitions_total: usize,
-        /// Objects.
         objects: u64,
-        /// Their bytes of records.
+        /// Bytes of records in the checked objects.
         bytes: u64,
     },
-    /// The fence is there; the old cluster may not have seen it yet.
+    /// The fence is written, but the old cluster may not have seen it yet.
     WaitingBehindFence {
-        /// For so long still.
+        /// Remaining wait time.
         left: Duration,
     },
-    /// The first manifests of the new cluster are written.
+    /// The new cluster's first manifests are being written.
     Writing {
-        /// Partitions that are done.
         partitions: usize,
-        /// Of so many.
         partitions_total: usize,
     },
 }
 
-/// Makes the data directory of a new broker, the first of a new cluster, from what an old one has in a bucket. Must run
+/// Creates the data directory of a new cluster's first broker from an old cluster's objects in a
+/// bucket. Must run
 /// within a Tokio runtime.
 ///
 /// # Errors
-/// When the store does not do as asked, nothing in it can be restored or it is not clear what, or the directory is not
-/// empty. What is missing in the bucket is no error: the report says so.
-// Boxed, or all of it would be compiled once more in each program that calls it.
+/// If store requests fail, the bucket has nothing to restore or the cluster is ambiguous, or the
+/// directory is not
+/// empty. Objects missing from the bucket are not an error: the report lists them.
+// Boxed, so that the future is not compiled again in each calling program.
 pub fn restore(options: RestoreOptions) -> LocalBoxFuture<'static, anyhow::Result<RestoreReport>> {
     Box::pin(restore_into(options))
 }
@@ -190,7 +191,7 @@ async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> 
     restore.run().await
 }
 
-/// Opens the store that has the old cluster's objects, and asks it for one.
+/// Opens the store with the old cluster's objects, and checks access by listing one.
 async fn open(
     from: &str,
     credentials_dir: Option<&Path>,
@@ -201,7 +202,7 @@ async fn open(
         "{from} is relative to a broker's data directory: name the old broker's directory, fs:///OLD/DATA/tier"
     );
     if let Some(dir) = store::directory(from) {
-        // Opening it would make one, and a directory without objects has nothing to restore.
+        // Opening would create the directory, and an empty one has nothing to restore.
         ensure!(
             dir.is_dir(),
             "there is no directory {}: check --from, which is the old cluster's tier.url",
@@ -218,17 +219,17 @@ async fn open(
     Ok(store)
 }
 
-/// A restore of which it is known what and where to.
+/// A restore whose source cluster and destination are resolved.
 struct Restore {
     options: RestoreOptions,
     url: String,
-    /// The old cluster's objects; never written but for the fence or the hold.
+    /// The old cluster's objects. Read-only, except for the fence or the hold.
     old: Tier,
-    /// The new cluster's.
+    /// The new cluster's objects.
     new: Tier,
 }
 
-/// What the bucket holds, looked through.
+/// The result of scanning the bucket.
 struct Looked {
     source: Source,
     surveys: Vec<Survey>,
@@ -254,7 +255,7 @@ impl Restore {
             false => self.keep_beside(depth).await?,
         };
         let (directory, looked) = (kept.directory, kept.looked);
-        // What has come to be damaged since is left to people.
+        // If anything was damaged since the adoption check, do not adopt: an operator must decide.
         let adopted = adopt && looked.unsound().is_none();
         let report = self.report(&looked, adopted, &kept.holds);
         self.stop(Step::Manifests)?;
@@ -292,7 +293,7 @@ impl Restore {
         }
     }
 
-    /// Looks through the bucket; without a depth at manifests and pages only.
+    /// Scans the bucket. Without a `depth`, reads only manifests and pages.
     async fn look(&self, depth: Option<Depth>) -> anyhow::Result<Looked> {
         let source = Source::read(self.old.store(), self.old.cluster()).await?;
         let partitions = source.partitions();
@@ -301,7 +302,7 @@ impl Restore {
             let counters = &counters;
             async move {
                 let survey = partition::survey(&self.old, key, committed, depth, counters).await;
-                survey.with_context(|| format!("looking through {topic}/{}", key.index))
+                survey.with_context(|| format!("scanning {topic}/{}", key.index))
             }
         });
         let mut surveys: Vec<Survey> = stream::iter(surveys)
@@ -359,7 +360,7 @@ impl Restore {
     }
 }
 
-/// A stop as by a crash, where a test asks for one.
+/// Simulates a crash before `step`, if a test requested one.
 fn stop(stop_before: Option<Step>, step: Step) -> anyhow::Result<()> {
     ensure!(
         stop_before != Some(step),
@@ -369,7 +370,8 @@ fn stop(stop_before: Option<Step>, step: Step) -> anyhow::Result<()> {
 }
 
 impl Looked {
-    /// The first manifest or page without which it is not known what counts.
+    /// Returns the first unreadable manifest or page, without which the set of live objects is
+    /// unknown.
     fn unsound(&self) -> Option<&str> {
         let mut unsound = self
             .surveys
@@ -378,13 +380,13 @@ impl Looked {
         unsound.next()
     }
 
-    /// The clusters that wrote what was found.
+    /// Returns the clusters that wrote the objects found.
     fn origins(&self) -> BTreeSet<Uuid> {
         let origins = self.surveys.iter().flat_map(|survey| &survey.origins);
         origins.copied().collect()
     }
 
-    /// No producer of the old cluster has an id from here on.
+    /// Returns a producer id above every id of the old cluster.
     fn next_producer(&self) -> ProducerId {
         let snapshots = self
             .surveys
@@ -397,7 +399,7 @@ impl Looked {
     }
 }
 
-/// As a shell takes it.
+/// Quotes text for a shell.
 fn quoted(text: &str) -> String {
     match text
         .bytes()
@@ -408,7 +410,7 @@ fn quoted(text: &str) -> String {
     }
 }
 
-/// Restored and started like this the new broker finds everything.
+/// Returns the command that starts the restored broker with the right data directory and tier.
 fn start_command(options: &RestoreOptions) -> String {
     let mut command = format!(
         "headwater-broker --data-dir {} --set {}",
@@ -422,5 +424,5 @@ fn start_command(options: &RestoreOptions) -> String {
     command
 }
 
-/// The head of a partition, as far as the snapshot knows.
+/// A partition's head according to the metadata snapshot.
 type Committed = Option<TierHead>;

@@ -7,28 +7,28 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 use subtle::ConstantTimeEq as _;
 
-/// Digits of a secret: 32 bytes in hexadecimal.
+/// Length of a secret: 32 bytes in hexadecimal.
 const DIGITS: usize = 64;
 
-/// How soon the file is read again for those who show something else: they must not keep the disk
-/// busy.
+/// Minimum interval between rereads of the file, so that callers with a wrong secret cannot keep
+/// the disk busy.
 const READ_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The secret in a file. The file is read again when something else is shown, so that a secret
-/// that was changed counts without a restart.
+/// The secret in a file. The file is reread when a caller presents another value, so a changed
+/// secret takes effect without a restart.
 pub(crate) struct Secret {
     file: PathBuf,
     known: Mutex<Known>,
 }
 
-/// What was in the file, and when.
+/// The file's content, and when it was read.
 struct Known {
     secret: String,
     read_at: Instant,
 }
 
 impl Secret {
-    /// Reads it for the first time.
+    /// Loads the secret from `file`.
     pub(crate) fn read(file: &Path) -> anyhow::Result<Secret> {
         let known = read(file)?;
         Ok(Secret {
@@ -40,13 +40,13 @@ impl Secret {
         })
     }
 
-    /// The secret, as of the last look at the file.
+    /// Returns the secret as of the last read of the file.
     pub(crate) fn text(&self) -> String {
         let known = self.known.lock().unwrap_or_else(|dead| dead.into_inner());
         known.secret.clone()
     }
 
-    /// Whether `shown` is the secret.
+    /// Whether `candidate` is the secret.
     pub(crate) fn is(&self, shown: &str) -> bool {
         self.is_at(shown, Instant::now())
     }
@@ -90,7 +90,7 @@ mod tests {
         let secret = Secret::read(file.path()).unwrap();
         assert!(secret.is(&old) && !secret.is(&new) && !secret.is(""));
         std::fs::write(&file, &new).unwrap();
-        assert!(!secret.is(&new), "not looked at again yet");
+        assert!(!secret.is(&new), "the file is not reread yet");
         let later = Instant::now() + READ_INTERVAL;
         assert!(secret.is_at(&new, later) && !secret.is_at(&old, later));
     }

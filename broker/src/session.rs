@@ -1,4 +1,4 @@
-//! Whether the quorum still counts on this broker.
+//! The broker's session and lease with the metadata quorum.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -6,20 +6,22 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use headwater_core::lease;
 use headwater_core::quorum::Status;
 
-/// A broker that the quorum has not heard for a session may have been replaced everywhere. Its lease expires
-/// some time before the quorum gives its partitions to others. Cheap to clone.
+/// A broker that has not reached the quorum for a session timeout may have lost all its
+/// leaderships. Its lease expires some time before the quorum gives its partitions to other
+/// brokers. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Session {
-    /// When the broker sent the last message that the quorum has surely got, by its monotonic clock.
+    /// Monotonic time at which the broker sent the last message that the quorum is known to have
+    /// received.
     confirmed_ms: Arc<AtomicU64>,
-    /// The highest confirmation so far. `confirmed_ms` drops to 0 in an election.
+    /// The highest confirmation so far. `confirmed_ms` drops to 0 during an election.
     last_confirmed_ms: Arc<AtomicU64>,
     /// `confirmed_ms`, or 0 while the broker may hold leaderships that have moved.
     lease_ms: Arc<AtomicU64>,
 }
 
 impl Session {
-    /// That of a broker which is alone, and never ends.
+    /// Creates the session of a single broker, which never expires.
     pub fn endless() -> Session {
         Session {
             confirmed_ms: Arc::new(AtomicU64::new(u64::MAX)),
@@ -28,7 +30,7 @@ impl Session {
         }
     }
 
-    /// Takes the result of a turn of the quorum.
+    /// Updates the session from the status after a quorum step.
     pub(crate) fn update(&self, status: &Status) {
         let sent_ms = status.confirmed_ms.unwrap_or(0);
         let lease_ms = status.lease_ms.unwrap_or(0);
@@ -37,7 +39,7 @@ impl Session {
         self.confirmed_ms.store(sent_ms, Ordering::Release);
     }
 
-    /// Whether the quorum may have given this broker up.
+    /// Whether the quorum may have fenced this broker.
     pub fn is_over(&self, now_ms: u64) -> bool {
         lease::is_expired(self.confirmed_ms.load(Ordering::Acquire), now_ms)
     }
@@ -47,7 +49,7 @@ impl Session {
         !lease::is_expired(self.lease_ms.load(Ordering::Acquire), now_ms)
     }
 
-    /// Whether `acks=all` appends may go on without the lease.
+    /// Whether `acks=all` appends may continue without the lease.
     pub fn is_within_grace(&self, now_ms: u64) -> bool {
         lease::is_within_grace(self.last_confirmed_ms.load(Ordering::Acquire), now_ms)
     }

@@ -1,48 +1,48 @@
-//! How far this broker has come on its way from a disk to a member of a cluster. Startup tells it,
-//! the internal listener shows it.
+//! The broker's progress from a data directory to a cluster member. Startup publishes it, and the
+//! internal listener reports it.
 
 use headwater_core::ids::{BrokerId, ClusterId, StorageId};
 use tokio::sync::{mpsc, watch};
 
-/// The stations of a broker's life.
+/// The phases of a broker's lifecycle.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Station {
-    /// It belongs to no cluster and waits to be told.
+    /// It belongs to no cluster, and waits for a request to form or join one.
     Unformed,
-    /// It opens its data directory.
+    /// It is opening its data directory.
     #[default]
     Opening,
     /// It serves clients.
     Serving,
-    /// It is about to stop.
+    /// It is shutting down.
     Draining,
 }
 
-/// How far it has come.
+/// A broker's lifecycle phase and identity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Standing {
-    /// Where it is.
     pub(crate) station: Station,
-    /// The cluster that its disk belongs to.
+    /// The cluster that its data directory belongs to.
     pub(crate) cluster: Option<ClusterId>,
-    /// Its id there, once it has registered.
+    /// Its id in that cluster, once it has registered.
     pub(crate) broker: Option<BrokerId>,
 }
 
-/// What the internal listener needs of a broker that is perhaps not formed yet.
+/// The state that the internal listener needs from a broker that may not be in a cluster yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Member {
     /// UUID of the data directory.
     pub(crate) storage: StorageId,
-    /// Whether the directory held nothing but that UUID when it was opened.
+    /// Whether the directory contained only that UUID when it was opened.
     pub(crate) disk_empty: bool,
-    /// Followed by those who wait for a station.
+    /// Watched by callers that wait for a phase.
     pub(crate) standing: watch::Receiver<Standing>,
-    /// Takes the cluster to form or join; the first one counts. Nobody listens once the broker belongs to one.
+    /// Accepts the request to form or join a cluster; the first one wins. The receiver is dropped
+    /// once the broker belongs to a cluster.
     pub(crate) admissions: mpsc::Sender<Admission>,
 }
 
-/// How an unformed broker comes to belong to a cluster.
+/// The way in which an unformed broker enters a cluster.
 #[derive(Clone, Debug)]
 pub(crate) enum Admission {
     /// It forms this cluster.

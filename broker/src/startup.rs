@@ -1,4 +1,4 @@
-//! From settings to a running broker, in stages, and back to a clean stop.
+//! Starts a broker from its settings, in stages, and shuts it down cleanly.
 
 mod abandoned;
 mod back;
@@ -25,20 +25,20 @@ use self::stages::Listening;
 use crate::auth::{AllowAll, Authorizer};
 use crate::config::Settings;
 
-/// Opens the data directory, recovers every partition, and serves.
+/// Opens the data directory, recovers every partition, and starts serving.
 ///
-/// A directory that belongs to no cluster is formed if the settings say so. Otherwise, with an
-/// internal listener, this waits there until it is told which cluster to form.
+/// A directory that belongs to no cluster forms one if the settings say so. Otherwise, if there is
+/// an internal listener, this waits for a request that names the cluster.
 ///
 /// # Errors
-/// When the data directory is in use, damaged, or unformed with nobody to say what to form, or an
-/// address cannot be listened on.
+/// When the data directory is in use, damaged, or unformed with no means to form or join a cluster,
+/// or when an address cannot be bound.
 pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<Running>> {
     start_with_authorizer(settings, Box::new(AllowAll))
 }
 
-/// As [`start`], for a program that decides who may do what.
-// Boxed, or the whole start would be compiled once more in each program that calls it.
+/// Like [`start`], with a custom authoriser.
+// Boxed, or the whole startup future would be compiled again in each program that calls it.
 pub fn start_with_authorizer(
     settings: Settings,
     authorizer: Box<dyn Authorizer>,

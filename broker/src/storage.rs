@@ -1,4 +1,4 @@
-//! The data directory's state, shared by all who write to it: well, full, or failed for good.
+//! The data directory's state, shared by all its writers: healthy, full or permanently failed.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -11,21 +11,21 @@ use tokio::sync::watch;
 
 use crate::limits::GROUPS_RESERVE_SHARE;
 
-/// Whether the data directory is well. A failed write or sync is final: no shard confirms anything
-/// after it, a marker is left for the next start, and the broker stops.
+/// The health of the data directory. A failed write or sync is final: no shard confirms anything
+/// afterwards, a marker is left for the next start, and the broker stops.
 pub struct Storage {
     log: LogEnv,
     guard: Mutex<DiskGuard>,
     full: AtomicBool,
-    /// Bytes that may be written before the low water mark is reached, as of the last look at the
-    /// disk, less what was taken since.
+    /// Bytes that may be written before the low water mark is reached: the value at the last disk
+    /// check, less the bytes charged since.
     headroom_bytes: AtomicI64,
-    /// Bytes of these that are kept for copies: those under way, and those that the last look at the disk may not have
-    /// seen.
+    /// The part of the headroom reserved for copies: those in progress, and those that the last
+    /// disk check may have missed.
     reserved_bytes: AtomicI64,
-    /// Bytes kept for copies that are done: the next look sees what they have taken.
+    /// Bytes reserved for finished copies. The next disk check accounts for them.
     copied_bytes: AtomicI64,
-    /// Bytes that the records of groups may take while all others are refused.
+    /// Bytes that group records may still use while all other records are rejected.
     groups_bytes: AtomicI64,
     limits: GuardLimits,
     failed: AtomicBool,
@@ -34,7 +34,7 @@ pub struct Storage {
 }
 
 impl Storage {
-    /// A directory that is well so far.
+    /// Creates the state of a healthy directory.
     pub fn new(log: LogEnv, guard: DiskGuard, limits: GuardLimits) -> Arc<Storage> {
         Arc::new(Storage {
             log,
@@ -56,17 +56,17 @@ impl Storage {
         self.failure_callbacks.lock().push(Box::new(callback));
     }
 
-    /// Whether the disk guard refuses new records.
+    /// Whether the disk guard rejects new records.
     pub fn is_full(&self) -> bool {
         self.full.load(Ordering::Relaxed)
     }
 
-    /// Whether it refuses those of groups, too.
+    /// Whether group records are rejected too.
     pub fn is_full_for_groups(&self) -> bool {
         self.is_full() && self.groups_bytes.load(Ordering::Relaxed) <= 0
     }
 
-    /// When the disk counts as full, and when it no longer does.
+    /// Returns the low and high water marks.
     pub fn limits(&self) -> GuardLimits {
         self.limits
     }
@@ -76,30 +76,30 @@ impl Storage {
         self.failed.load(Ordering::SeqCst)
     }
 
-    /// Turns to the reason when the directory fails.
+    /// Returns a receiver that gets the reason when the directory fails.
     pub fn failure(&self) -> watch::Receiver<Option<String>> {
         self.failure.subscribe()
     }
 
-    /// The directory has failed. Only the first report counts; nothing is confirmed after it.
+    /// Fails the directory. Only the first report counts, and nothing is confirmed after it.
     pub fn fail(&self, error: &LogError) {
         self.fail_with(&error.to_string());
     }
 
-    /// The same, for what has no log error.
+    /// Like `fail`, for a cause that is not a `LogError`.
     pub fn fail_with(&self, reason: &str) {
         if self.failed.swap(true, Ordering::SeqCst) {
             return;
         }
-        tracing::error!(reason, "the data directory has failed; the broker stops");
+        tracing::error!(reason, "the data directory has failed; stopping the broker");
         if let Err(error) = Identity::poison(&*self.log.disk, reason) {
-            tracing::warn!(%error, "the failure could not be noted in the data directory");
+            tracing::warn!(%error, "cannot record the failure in the data directory");
         }
         self.tell_failure(reason);
     }
 
-    /// Nothing is confirmed from here on, as after a failure, but the directory is well: the next start finds it as after
-    /// a kill.
+    /// Stops confirming anything, as after a failure, but leaves the directory intact: the next
+    /// start treats it as after a kill.
     pub fn give_up(&self, reason: &str) {
         if !self.failed.swap(true, Ordering::SeqCst) {
             tracing::warn!(reason, "abandoning requests in flight");
@@ -114,7 +114,7 @@ impl Storage {
         }
     }
 
-    /// Looks at the disk's space and decides anew whether records are refused. Blocks.
+    /// Measures the free space and decides again whether to reject records. Blocks.
     pub fn check_space(&self) -> Result<(), LogError> {
         let copied_bytes = self.copied_bytes.load(Ordering::SeqCst);
         let state = self.guard.lock().check()?;
@@ -134,7 +134,7 @@ impl Storage {
         Ok(())
     }
 
-    /// Writes and syncs one byte, so that the caller sees whether the disk responds. Blocks.
+    /// Writes and syncs one byte, so that the caller can time the disk's response. Blocks.
     pub fn probe(&self) {
         let (disk, path) = (&self.log.disk, Path::new("probe"));
         // Only the time matters. Other writes report a full disk or a lack of file descriptors.
@@ -150,23 +150,23 @@ impl Storage {
         drop(disk.remove_file(path));
     }
 
-    /// Refuses or takes records from now on, and says so if that is new.
+    /// Sets whether records are rejected, and logs a change.
     fn set_full(&self, full: bool) {
         if self.full.swap(full, Ordering::Relaxed) == full {
             return;
         }
         let free_bytes = self.space().free_bytes;
         if full {
-            tracing::error!(free_bytes, "the disk is full; produce is refused");
+            tracing::error!(free_bytes, "the disk is full; rejecting produce requests");
         } else {
             let share = groups_share(self.limits);
             self.groups_bytes.store(share, Ordering::Relaxed);
-            tracing::info!(free_bytes, "the disk has room again; produce is accepted");
+            tracing::info!(free_bytes, "the disk has free space again; accepting produce requests");
         }
     }
 
-    /// Counts bytes that are about to be written. The space is looked at once a second, which is long
-    /// enough to write far below the low water mark.
+    /// Charges bytes that are about to be written. The free space is measured only once a second,
+    /// which is long enough to write far below the low water mark.
     pub fn charge(&self, bytes: usize) {
         let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
         if self.headroom_bytes.fetch_sub(bytes, Ordering::Relaxed) < bytes && !self.is_full() {
@@ -174,7 +174,8 @@ impl Storage {
         }
     }
 
-    /// Counts bytes of groups that are about to be written. On a full disk they have a part of the reserve.
+    /// Charges group records that are about to be written. On a full disk they use their share of
+    /// the reserve.
     pub fn charge_groups(&self, bytes: usize) {
         if self.is_full() {
             let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
@@ -182,8 +183,8 @@ impl Storage {
         }
     }
 
-    /// A record of groups has met a full disk: gives up the reserve for the next one. If there is none left, groups are
-    /// refused like all others. Blocks.
+    /// Releases the reserve after a group record has hit a full disk. If none is left, group
+    /// records are rejected like all others. Blocks.
     pub fn make_room_for_groups(&self) {
         let released = self.guard.lock().release_reserve();
         self.set_full(true);
@@ -192,8 +193,8 @@ impl Storage {
         }
     }
 
-    /// Keeps room for a copy of so many bytes; `None` if it cannot be written, beside all that room is kept for, without
-    /// records being refused for it.
+    /// Reserves space for a copy of `bytes`. Returns `None` if, with the other reservations, it
+    /// would cause records to be rejected.
     pub fn reserve(self: &Arc<Storage>, bytes: u64) -> Option<Room> {
         let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
         let reserved_bytes = self.reserved_bytes.fetch_add(bytes, Ordering::SeqCst);
@@ -206,7 +207,8 @@ impl Storage {
         Some(Room { storage, bytes })
     }
 
-    /// Size of the data directory's file system and what is left of it; zeros if it cannot be had.
+    /// Returns the size and free space of the data directory's file system; zeros if they are
+    /// unavailable.
     pub fn space(&self) -> DiskSpace {
         self.log.disk.space().unwrap_or(DiskSpace {
             total_bytes: 0,
@@ -214,13 +216,14 @@ impl Storage {
         })
     }
 
-    /// A write has met a full disk, whatever the last check has found.
+    /// Marks the disk as full after a failed write, regardless of the last check.
     pub fn met_full(&self) {
         self.guard.lock().met_full();
         self.set_full(true);
     }
 
-    /// Runs what frees or guards data: once more with the disk guard's reserve given up, if there was no room.
+    /// Runs an operation that frees or protects data. If the disk is full, releases the disk
+    /// guard's reserve and retries once.
     pub fn with_reserve<T>(&self, run: impl Fn() -> Result<T, LogError>) -> Result<T, LogError> {
         match run() {
             Err(error) if error.is_full() => {
@@ -231,7 +234,7 @@ impl Storage {
         }
     }
 
-    /// Gives the reserve's room to what frees or guards data. Blocks.
+    /// Releases the reserve for operations that free or protect data. Blocks.
     pub fn release_reserve(&self) -> Result<(), LogError> {
         self.set_full(true);
         self.guard.lock().release_reserve()?;
@@ -239,23 +242,24 @@ impl Storage {
     }
 }
 
-/// What the records of groups may take of the reserve.
+/// Returns the part of the reserve that group records may use.
 fn groups_share(limits: GuardLimits) -> i64 {
     i64::try_from(limits.reserve_bytes / GROUPS_RESERVE_SHARE).unwrap_or(i64::MAX)
 }
 
-/// Fails the directory if the thread that holds this panics: who waits for it would wait for ever.
+/// Fails the directory if the thread that holds this guard panics. Its callers would otherwise wait
+/// forever.
 pub struct FailsOnPanic(pub Arc<Storage>);
 
 impl Drop for FailsOnPanic {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            self.0.fail_with("a thread of the log has panicked");
+            self.0.fail_with("a storage thread has panicked");
         }
     }
 }
 
-/// Room on the disk that is kept for a copy until this is dropped.
+/// Disk space reserved for a copy until this is dropped.
 #[must_use]
 pub struct Room {
     storage: Arc<Storage>,
@@ -264,7 +268,7 @@ pub struct Room {
 
 impl Drop for Room {
     fn drop(&mut self) {
-        // What the copy has taken is missing before the next look at the disk finds out.
+        // Keep the copy's bytes reserved until the next disk check accounts for them.
         let copied_bytes = &self.storage.copied_bytes;
         copied_bytes.fetch_add(self.bytes, Ordering::SeqCst);
     }
@@ -272,10 +276,10 @@ impl Drop for Room {
 
 #[cfg(test)]
 impl Storage {
-    /// What [`Storage::with_room`] keeps in reserve.
+    /// The reserve of [`Storage::with_headroom`].
     const RESERVE_BYTES: u64 = 64 << 10;
 
-    /// A directory on a disk, with room for so many bytes beside its reserve.
+    /// Creates a directory with `headroom_bytes` of space in addition to its reserve.
     pub(crate) fn with_room(disk: Arc<dyn headwater_log::Disk>, room_bytes: u64) -> Arc<Storage> {
         use headwater_log::{FileCache, Journal, JournalLimits, MarkStore};
 
@@ -348,18 +352,18 @@ mod tests {
         drop(second);
         assert!(
             storage.reserve(ROOM / 3).is_none(),
-            "how much the copy has taken is not known yet"
+            "the copy's size is not measured yet"
         );
         storage.check_space().unwrap();
         let third = storage.reserve(ROOM / 3).unwrap();
         assert!(
             storage.reserve(ROOM / 4).is_none(),
-            "a look at the disk forgets nothing"
+            "a disk check keeps active reservations"
         );
         drop((first, third));
         storage.check_space().unwrap();
         assert!(storage.reserve(ROOM / 2).is_some());
-        assert!(!storage.is_full(), "records are taken all along");
+        assert!(!storage.is_full(), "records are accepted throughout");
     }
 
     #[test]
@@ -400,11 +404,11 @@ mod tests {
         storage.check_space().unwrap();
         assert!(!storage.is_full());
         storage.met_full();
-        assert!(!storage.is_full_for_groups(), "they have it anew");
+        assert!(!storage.is_full_for_groups(), "the groups' share is renewed");
 
         storage.make_room_for_groups();
-        assert!(!storage.is_full_for_groups(), "the reserve is theirs");
+        assert!(!storage.is_full_for_groups(), "the reserve was released for groups");
         storage.make_room_for_groups();
-        assert!(storage.is_full_for_groups(), "there is none any more");
+        assert!(storage.is_full_for_groups(), "the reserve is used up");
     }
 }

@@ -1,4 +1,4 @@
-//! Logs: lines on standard error, for people or for machines.
+//! Logging to standard error, as text or JSON.
 
 use std::io;
 
@@ -7,10 +7,10 @@ use tracing_subscriber::util::{SubscriberInitExt, TryInitError};
 use crate::config::log_filter::filter;
 use crate::config::{LogFormat, Logging};
 
-/// Sends what this process logs to standard error, from now on.
+/// Installs the global subscriber that logs to standard error.
 ///
 /// # Errors
-/// When the process already sends it somewhere.
+/// When the process already has a subscriber.
 pub fn init(logging: &Logging) -> Result<(), TryInitError> {
     let filter = filter(&logging.level).expect("the level was parsed with the settings");
     let builder = tracing_subscriber::fmt()

@@ -1,4 +1,4 @@
-//! The binary's exit codes, its signals, and what it says where.
+//! The binary's exit codes, signal handling and output streams.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
@@ -42,7 +42,7 @@ fn wrong_flags_and_settings_exit_with_two_and_speak_on_standard_error() {
     }
 }
 
-/// Starts a broker and waits until it serves. Gives the process and what it goes on to say.
+/// Starts a broker and waits until it serves. Returns the process and its remaining stderr lines.
 fn serve(data_dir: &Path, more: &[&str]) -> (Child, impl Iterator<Item = String>) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater-broker"));
     command.env_clear().stderr(Stdio::piped());
@@ -59,7 +59,7 @@ fn serve(data_dir: &Path, more: &[&str]) -> (Child, impl Iterator<Item = String>
         }
         before.push(line);
     }
-    panic!("it ended with {:?}, saying {before:#?}", child.wait());
+    panic!("the broker exited with {:?} after printing {before:#?}", child.wait());
 }
 
 #[test]

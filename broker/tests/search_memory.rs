@@ -1,5 +1,5 @@
-//! What many searches by time at once take of memory: of batches that open to much more than they are, one is open at a
-//! time.
+//! Memory use of many concurrent timestamp lookups: only one highly compressed batch is
+//! decompressed at a time.
 
 use headwater_broker::config::Settings;
 use headwater_proto::v1;
@@ -13,7 +13,8 @@ static MEMORY: PeakAlloc = PeakAlloc;
 
 const PARTITIONS: i32 = 48;
 const MIB: usize = 1 << 20;
-/// What each batch opens to. A buffer doubles on its way there, up to twice that in all.
+/// Decompressed size of each batch. The buffer grows by doubling, so it can take up to twice as
+/// much in total.
 const OPENED_BYTES: usize = 12 * MIB;
 
 fn zeros() -> bytes::Bytes {

@@ -11,7 +11,7 @@ nameOverride: ""
 # Overrides the prefix of all resource names.
 fullnameOverride: ""
 
-# Labels of every resource of the chart.
+# Labels added to every resource of the chart.
 commonLabels: {}
 
 image:
@@ -32,7 +32,7 @@ imagePullSecrets: []
 # Default broker image of new Clusters, as a full reference. Empty: the operator's image.
 brokerImage: ""
 
-# Namespaces in which the operator runs Clusters. They must exist. Empty: the release namespace.
+# Namespaces in which the operator manages Clusters. They must exist. Empty: the release namespace.
 # Topics are watched in all namespaces.
 clusterNamespaces: []
 
@@ -72,7 +72,7 @@ serviceAccount:
   # Annotations of the ServiceAccount.
   annotations: {}
 
-# CPU and memory of the operator.
+# Resource requests and limits of the operator.
 resources:
   requests:
     cpu: 10m

@@ -1,4 +1,4 @@
-//! Prints a topic from its oldest record on, and goes on with what comes.
+//! Prints a topic from its oldest record, then waits for new ones.
 //!
 //! ```text
 //! cargo run -p headwater-client --example consume -- my-topic
@@ -7,7 +7,7 @@
 use headwater_client::{Client, ClientConfig, OnOutOfRange, Position};
 
 #[tokio::main]
-#[expect(clippy::print_stdout, reason = "an example talks to a person")]
+#[expect(clippy::print_stdout, reason = "the example prints its results")]
 async fn main() -> anyhow::Result<()> {
     let topic = std::env::args()
         .nth(1)

@@ -1,4 +1,4 @@
-//! Sends ten records and prints where they went.
+//! Sends ten records and prints their partitions and offsets.
 //!
 //! ```text
 //! cargo run -p headwater-client --example produce -- my-topic
@@ -7,7 +7,7 @@
 use headwater_client::{Client, ClientConfig, Compression, ProducerConfig, ProducerRecord};
 
 #[tokio::main]
-#[expect(clippy::print_stdout, reason = "an example talks to a person")]
+#[expect(clippy::print_stdout, reason = "the example prints its results")]
 async fn main() -> anyhow::Result<()> {
     let topic = std::env::args()
         .nth(1)
@@ -20,7 +20,7 @@ async fn main() -> anyhow::Result<()> {
         let record = ProducerRecord::new(topic.as_str(), format!("greeting number {number}"))
             .key(format!("key-{}", number % 3))
             .header("language", "en");
-        // Waits only while too much is unacknowledged.
+        // Waits only while the producer's buffer is full.
         deliveries.push(producer.send(record).await?);
     }
     for delivery in deliveries {

@@ -1,4 +1,4 @@
-//! Topics, the cluster and the tier.
+//! The admin client: topics, cluster information and tiered storage.
 
 mod groups;
 mod operations;
@@ -23,13 +23,35 @@ use crate::types::{
 };
 use crate::wire::partition_number;
 
-/// Administers topics and describes the cluster. Cheap to clone. Every call fails with
-/// [`Error::Broker`] if the broker refuses, and as [`Client`](crate::Client) says if it does not
-/// answer; nothing is retried.
+/// A client for managing topics, consumer groups and brokers.
+///
+/// Created by [`Client::admin`](crate::Client::admin). It is cheap to clone. Topics and groups are
+/// named `name` or `namespace/name`.
+///
+/// # Errors
+///
+/// Every method returns [`Error::Broker`] if the broker rejects the request, and
+/// [`Error::Connect`], [`Error::Connection`] or [`Error::Timeout`] if no response arrives. Failed
+/// requests are not retried.
+///
+/// # Examples
+///
+/// ```no_run
+/// use headwater_client::types::TopicConfig;
+///
+/// # async fn example(client: headwater_client::Client) -> Result<(), headwater_client::Error> {
+/// let admin = client.admin();
+/// admin.create_topic("orders", 6, TopicConfig::default(), false).await?;
+/// for topic in admin.list_topics(None).await? {
+///     println!("{}: {} partitions", topic.name, topic.partitions);
+/// }
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone, Debug)]
 pub struct Admin {
     brokers: Brokers,
-    /// Leads to a broker that asks others where it has to.
+    /// The bootstrap connection, with forwarding to other brokers enabled.
     any: Transport,
 }
 
@@ -41,13 +63,15 @@ impl Admin {
         }
     }
 
-    /// The connection for all questions.
+    /// The connection used for all admin requests.
     pub(crate) fn any(&self) -> &Transport {
         &self.any
     }
 
-    /// Creates a topic with the cluster's replication factor and, where `config` is absent, the
-    /// broker's defaults. With `validate_only` everything is checked and nothing created.
+    /// Creates a topic with the cluster's default replication factor.
+    ///
+    /// Settings that are unset in `config` use the broker's defaults. With `validate_only`, the
+    /// request is checked but nothing is created.
     pub async fn create_topic(
         &self,
         name: &str,
@@ -64,7 +88,9 @@ impl Admin {
         self.create_topic_as(topic, validate_only).await
     }
 
-    /// The same, of everything that a topic can be created with: its `replication_factor`, too.
+    /// Creates a topic from a full [`Topic`] message.
+    ///
+    /// Unlike [`create_topic`](Admin::create_topic), this can also set `replication_factor`.
     pub async fn create_topic_as(&self, topic: Topic, validate_only: bool) -> Result<Topic, Error> {
         let request = v1::CreateTopicRequest {
             topic: Some(topic),
@@ -75,7 +101,7 @@ impl Admin {
         present(answer.topic, "CreateTopicResponse.topic")
     }
 
-    /// One topic by name.
+    /// Returns the topic with the given name.
     pub async fn get_topic(&self, name: &str) -> Result<Topic, Error> {
         let request = self.any().unary(v1::GetTopicRequest {
             name: name.to_owned(),
@@ -84,7 +110,8 @@ impl Admin {
         present(answer.topic, "GetTopicResponse.topic")
     }
 
-    /// All topics by name, of one namespace or (`None`) of all.
+    /// Lists the topics of one namespace, or of all namespaces if `namespace` is `None`, sorted by
+    /// name.
     pub async fn list_topics(&self, namespace: Option<&str>) -> Result<Vec<Topic>, Error> {
         let mut topics = Vec::new();
         let mut page_token = String::new();
@@ -101,16 +128,21 @@ impl Admin {
             }
             if answer.next_page_token == page_token {
                 return Err(Error::protocol(
-                    "the same page of topics comes again and again",
+                    "the broker returned the same page of topics twice",
                 ));
             }
             page_token = answer.next_page_token;
         }
     }
 
-    /// Changes a topic: what `paths` names (such as `config.retention_ms`) becomes as in `topic`,
-    /// and returns to the default where it is absent there. Without paths: every field that is
-    /// set in `topic`. A non-zero `topic.revision` makes the change conditional.
+    /// Updates a topic and returns its new state.
+    ///
+    /// Each field named in `paths`, such as `config.retention_ms`, is set to its value in `topic`,
+    /// or reset to the default if it is unset there. If `paths` is empty, every field that is set
+    /// in `topic` is updated.
+    ///
+    /// If `topic.revision` is non-zero, the update succeeds only if the topic still has that
+    /// revision. With `validate_only`, nothing is changed.
     pub async fn update_topic(
         &self,
         topic: Topic,
@@ -130,8 +162,10 @@ impl Admin {
         present(answer.topic, "UpdateTopicResponse.topic")
     }
 
-    /// Deletes a topic and its records; there is no way back. With `topic_id` only if it is that
-    /// very topic.
+    /// Permanently deletes a topic and its records.
+    ///
+    /// If `topic_id` is given, the topic is deleted only if it has that id. This protects a topic
+    /// that was recreated under the same name.
     pub async fn delete_topic(&self, name: &str, topic_id: Option<&str>) -> Result<(), Error> {
         let request = self.any().unary(v1::DeleteTopicRequest {
             name: name.to_owned(),
@@ -141,7 +175,9 @@ impl Admin {
         Ok(())
     }
 
-    /// Grows a topic to `partitions` in all. Keys go to other partitions from then on.
+    /// Increases a topic's partition count to `partitions`.
+    ///
+    /// This changes which partition a key maps to.
     pub async fn add_partitions(&self, name: &str, partitions: u32) -> Result<Topic, Error> {
         let topic = Topic {
             name: name.to_owned(),
@@ -151,7 +187,7 @@ impl Admin {
         self.update_topic(topic, &["partitions"], false).await
     }
 
-    /// Who the cluster is, and the bounds that it sets.
+    /// Returns the cluster's identity and limits.
     pub async fn cluster(&self) -> Result<GetClusterResponse, Error> {
         let request = self.any().unary(v1::GetClusterRequest {});
         let answer = self.answer(self.any().cluster_service().get_cluster(request).await)?;
@@ -159,7 +195,7 @@ impl Admin {
         Ok(answer)
     }
 
-    /// The brokers, by id.
+    /// Lists the brokers, sorted by id.
     pub async fn brokers(&self) -> Result<Vec<Broker>, Error> {
         let request = self.any().unary(v1::ListBrokersRequest {});
         let answer = self.answer(self.any().cluster_service().list_brokers(request).await)?;
@@ -167,7 +203,7 @@ impl Admin {
         Ok(answer.brokers)
     }
 
-    /// Who leads what, for these topics or (empty) for all.
+    /// Returns the leaders and replicas of the given topics, or of all topics if `topics` is empty.
     pub async fn metadata(&self, topics: &[&str]) -> Result<Metadata, Error> {
         let (mut metadata, quorum_lost) = self.metadata_of_any(topics).await?;
         if quorum_lost && self.leave_isolated_broker().await {
@@ -177,7 +213,7 @@ impl Admin {
         Ok(metadata)
     }
 
-    /// Asks the first connection, and other brokers too if it is slow or broken.
+    /// Queries the bootstrap connection, and hedges with other brokers if it is slow or broken.
     async fn metadata_of_any(&self, topics: &[&str]) -> Result<(Metadata, bool), Error> {
         let others = self.brokers.others();
         let elsewhere = async {
@@ -199,8 +235,8 @@ impl Admin {
         }
     }
 
-    /// Asks more and more of these brokers until one answers. Behind a forwarded port, their addresses may lead to
-    /// another cluster.
+    /// Queries these brokers with staggered starts until one responds. Responses from another
+    /// cluster are ignored: behind a forwarded port, an advertised address may lead to one.
     async fn metadata_of_others(&self, others: &[Transport], topics: &[&str]) -> (Metadata, bool) {
         let mut questions = Vec::new();
         for (turn, transport) in (0..).zip(others) {
@@ -211,7 +247,7 @@ impl Admin {
                         Ok((metadata, quorum_lost))
                             if self.brokers.has_id(&metadata.cluster_id) =>
                         {
-                            // A broker with the quorum gets time to respond first.
+                            // Give a broker that is in the quorum time to respond first.
                             if quorum_lost {
                                 sleep(limits::BROKER_SILENCE).await;
                             }
@@ -225,7 +261,8 @@ impl Admin {
         select_all(questions).await.0
     }
 
-    /// The same, again after every change, until dropped.
+    /// Returns a stream of [`metadata`](Admin::metadata) that yields again after every change. Drop
+    /// the stream to stop watching.
     pub async fn watch_metadata(
         &self,
         topics: &[&str],
@@ -245,30 +282,34 @@ impl Admin {
         }))
     }
 
-    /// The findings of the broker behind this connection, without those of other brokers.
+    /// Returns the health findings of the connected broker only.
     pub async fn broker_health(&self) -> Result<GetHealthResponse, Error> {
         let direct = self.any().direct();
         let request = direct.unary(v1::GetHealthRequest {});
         self.answer(direct.cluster_service().get_health(request).await)
     }
 
-    /// The findings of all brokers, and the brokers that did not answer.
+    /// Returns the health findings of all brokers, and lists the brokers that did not respond.
     pub async fn health(&self) -> Result<GetHealthResponse, Error> {
         let request = self.any().unary(v1::GetHealthRequest {});
         self.answer(self.any().cluster_service().get_health(request).await)
     }
 
-    /// The tier, and how far the partitions of these topics or (empty) of all are in it. A cluster
-    /// without a tier answers without [`GetTierStatusResponse::tier`].
+    /// Returns the state of tiered storage and the upload progress of the given topics, or of all
+    /// topics if `topics` is empty.
+    ///
+    /// [`GetTierStatusResponse::tier`] is `None` if the cluster has no tier.
     pub async fn tier_status(&self, topics: &[&str]) -> Result<GetTierStatusResponse, Error> {
         let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
         let request = self.any().unary(v1::GetTierStatusRequest { topics });
         self.answer(self.any().tier_service().get_tier_status(request).await)
     }
 
-    /// Compares what is in the tier with what should be there, for these topics or (empty) for
-    /// all; with `checksums` every object is read whole. Ends after [`TierEvent::Summary`]; a
-    /// stream that ends or fails before says nothing of what it has not come to.
+    /// Verifies that the tier holds the expected objects for the given topics, or for all topics if
+    /// `topics` is empty.
+    ///
+    /// With `checksums`, every object is read in full. The last event is [`TierEvent::Summary`]. If
+    /// the stream ends or fails before it, the remaining objects were not checked.
     pub async fn verify_tier(
         &self,
         topics: &[&str],
@@ -296,7 +337,7 @@ impl Admin {
     }
 }
 
-/// The metadata, and whether its broker has lost the quorum.
+/// Fetches the metadata. The flag tells whether the responding broker has lost the quorum.
 async fn metadata_by(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
     let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
     let request = transport.unary(v1::GetMetadataRequest { topics });
@@ -307,7 +348,7 @@ async fn metadata_by(transport: &Transport, topics: &[&str]) -> Result<(Metadata
     Ok((metadata, answer.quorum_lost))
 }
 
-/// A message that the contract promises.
+/// Unwraps a message field that the protocol requires.
 fn present<T>(message: Option<T>, field: &str) -> Result<T, Error> {
     message.ok_or_else(|| Error::protocol(format!("{field} is absent")))
 }

@@ -1,10 +1,10 @@
-//! How long to wait before the next attempt.
+//! Retry backoff.
 
 use std::time::Duration;
 
 use crate::config::ClientConfig;
 
-/// Doubling pauses with jitter, up to a bound.
+/// Capped exponential backoff with jitter.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Backoff {
     initial: Duration,
@@ -21,15 +21,15 @@ impl Backoff {
         }
     }
 
-    /// The attempt has succeeded: the next failure waits shortly again.
+    /// Resets the delay after a success.
     pub(crate) fn reset(&mut self) {
         self.failures = 0;
     }
 
-    /// The attempt has failed: how long to wait now, between half the pause and all of it, so that
-    /// many clients do not come back at once.
+    /// Records a failure and returns the delay before the next attempt. It is jittered between 50%
+    /// and 100%, so that clients do not all retry at once.
     pub(crate) fn next_pause(&mut self) -> Duration {
-        // 2^20 of any pause above a microsecond is past every bound.
+        // Any delay above a microsecond, multiplied by 2^20, exceeds every realistic maximum.
         let pause = self
             .initial
             .saturating_mul(1 << self.failures.min(20))

@@ -1,4 +1,4 @@
-//! The brokers as a client knows them: a connection to each that it needs.
+//! The known brokers of a cluster, with a connection to each one in use.
 
 use std::collections::HashMap;
 use std::future::pending;
@@ -15,15 +15,15 @@ use crate::limits;
 use crate::task::Task;
 use crate::transport::Transport;
 
-/// Where the leader of a partition is. `None`: wherever the first connection leads, since there is one broker, or no
-/// leader that anybody knows.
+/// The address of a partition's leader. `None` means the bootstrap connection, because there is
+/// only one broker or no known leader.
 pub(crate) type Leader = Option<Arc<str>>;
 
-/// The connection to a leader.
+/// A direct connection to a leader.
 #[derive(Debug)]
 struct Dialed {
     transport: Transport,
-    /// Turns true once the leader has answered there.
+    /// Becomes true once the expected broker has responded on this connection.
     is_reached: watch::Receiver<bool>,
     _dialing: Task<()>,
 }
@@ -38,7 +38,7 @@ pub(crate) struct Brokers {
 struct Inner {
     config: ClientConfig,
     window_bytes: u32,
-    /// Leads to whichever broker answers.
+    /// The bootstrap connection, to whichever broker responds.
     any: Transport,
     /// Connections to leaders, by address.
     dialed: Mutex<HashMap<String, Dialed>>,
@@ -47,7 +47,7 @@ struct Inner {
 
 type Known = Arc<watch::Sender<Cluster>>;
 
-/// The cluster, as one of its brokers has described it.
+/// The cluster as last described by one of its brokers.
 #[derive(Debug, Default)]
 struct Cluster {
     id: String,
@@ -55,7 +55,7 @@ struct Cluster {
 }
 
 impl Cluster {
-    /// Whether this answer from `address` comes from the broker that belongs there.
+    /// Whether `response` comes from the broker that advertises `address`, in this cluster.
     fn expects(&self, address: &str, answer: &v1::GetClusterResponse) -> bool {
         let is_meant = |it: &v1::Broker| it.address == address && it.broker_id == answer.broker_id;
         self.id == answer.cluster_id && self.brokers.iter().any(is_meant)
@@ -63,21 +63,23 @@ impl Cluster {
 }
 
 impl Brokers {
-    /// Connections with the usual windows. Must be called within a Tokio runtime.
+    /// Creates connections lazily, with the default flow-control window. Must be called within a
+    /// Tokio runtime.
     pub(crate) fn lazy(config: &ClientConfig) -> Result<Brokers, Error> {
         let window_bytes = limits::STREAM_WINDOW_BYTES;
         let any = Transport::lazy(config, window_bytes)?;
         Ok(Brokers::new(config, window_bytes, any, Known::default()))
     }
 
-    /// Other connections to the same brokers, whose streams buffer at most `window_bytes` that were not taken.
+    /// Creates separate connections to the same brokers, whose streams buffer at most
+    /// `window_bytes` of unread data.
     pub(crate) fn with_window(&self, window_bytes: u32) -> Result<Brokers, Error> {
         let Inner { config, known, .. } = &*self.inner;
         let any = Transport::lazy(config, window_bytes)?;
         Ok(Brokers::new(config, window_bytes, any, Arc::clone(known)))
     }
 
-    /// The first connection is there.
+    /// Establishes the bootstrap connection before returning.
     pub(crate) async fn connect(config: &ClientConfig) -> Result<Brokers, Error> {
         let window_bytes = limits::STREAM_WINDOW_BYTES;
         let any = Transport::connect(config, window_bytes).await?;
@@ -100,13 +102,14 @@ impl Brokers {
         &self.inner.config
     }
 
-    /// The connection to whichever broker answers.
+    /// The bootstrap connection, to whichever broker responds.
     pub(crate) fn any(&self) -> &Transport {
         &self.inner.any
     }
 
-    /// The way to a leader: the first connection if that leads there. One that cannot be reached at its own address, as through
-    /// a single forwarded port, is reached through the broker behind the first connection.
+    /// Returns a transport to a leader, reusing the bootstrap connection if it leads there. If the
+    /// leader is unreachable at its advertised address, as behind a single forwarded port, the
+    /// bootstrap broker forwards the requests.
     pub(crate) async fn reach(&self, leader: Option<&str>) -> Transport {
         let any = &self.inner.any;
         let Some(address) = leader else {
@@ -125,8 +128,8 @@ impl Brokers {
         }
     }
 
-    /// Resolves once a leader that `transport` reaches through another broker answers at its own address. Never resolves
-    /// for a direct connection.
+    /// Resolves once a leader that `transport` reaches by forwarding responds at its own address.
+    /// Never resolves for a direct connection.
     pub(crate) fn shortcut(
         &self,
         transport: &Transport,
@@ -149,7 +152,8 @@ impl Brokers {
         self.inner.known.borrow().brokers.len() > 1
     }
 
-    /// The connection to a leader, which goes on trying. `None` if the address cannot be one.
+    /// Returns the direct connection to `address`, which keeps dialing in the background. Returns
+    /// `None` if the address is invalid.
     fn dial(&self, address: &str) -> Option<(Transport, watch::Receiver<bool>)> {
         let mut dialed = self.inner.dialed.lock();
         if let Some(Dialed {
@@ -177,7 +181,7 @@ impl Brokers {
         Some((transport, is_reached))
     }
 
-    /// Connections to all brokers but the one behind [`any`](Brokers::any).
+    /// Connections to all brokers except the one behind [`any`](Brokers::any).
     pub(crate) fn others(&self) -> Vec<Transport> {
         let known = self.inner.known.borrow().brokers.clone();
         let others = known
@@ -187,8 +191,8 @@ impl Brokers {
         others.map(|(transport, _)| transport).collect()
     }
 
-    /// Whether what [`reach`](Brokers::reach) gave still leads to the leader. Once it broke, the first connection may lead to
-    /// somebody else.
+    /// Whether a transport from [`reach`](Brokers::reach) still leads to the leader. After a
+    /// reconnect, the bootstrap connection may lead to another broker.
     pub(crate) fn is_to(&self, transport: &Transport, leader: Option<&str>) -> bool {
         let is_first = transport.is(&self.inner.any) && !transport.hands_on();
         leader.is_none_or(|address| !is_first || transport.leads_to(address))
@@ -199,14 +203,14 @@ impl Brokers {
         self.inner.known.borrow().id == id
     }
 
-    /// Takes notice of the cluster's id, as the first connection reports it.
+    /// Records the cluster id reported on the bootstrap connection.
     pub(crate) fn learn_id(&self, id: &str) {
         self.inner
             .known
             .send_modify(|cluster| id.clone_into(&mut cluster.id));
     }
 
-    /// Takes notice of the brokers that there are.
+    /// Updates the known brokers and drops connections to those that are gone.
     pub(crate) fn learn(&self, brokers: &[v1::Broker]) {
         let addresses = brokers.iter().map(|broker| broker.address.clone());
         self.inner.any.learn(addresses);
@@ -220,7 +224,8 @@ impl Brokers {
     }
 }
 
-/// Connects, until the broker that is meant answers. Behind a forwarded port there may be another one, or another cluster.
+/// Retries until the expected broker responds. Behind a forwarded port, the address may lead to
+/// another broker or cluster.
 async fn dial(
     transport: Transport,
     address: String,
@@ -241,7 +246,7 @@ async fn dial(
     }
 }
 
-/// Where the leaders of a topic's partitions are, in order.
+/// Returns the leader of each of a topic's partitions, in partition order.
 pub(crate) fn leaders(brokers: &[v1::Broker], topic: &v1::TopicMetadata) -> Vec<Leader> {
     if brokers.len() < 2 {
         return vec![None; topic.partitions.len()];

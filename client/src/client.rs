@@ -1,4 +1,4 @@
-//! The way in: connections, and what can be made of them.
+//! The entry point of the SDK.
 
 use std::sync::Arc;
 
@@ -15,7 +15,22 @@ use crate::producer::{Producer, ProducerConfig};
 use crate::record::BatchAck;
 use crate::wire::{partition_number, wire_offset};
 
-/// A client of one cluster. Cheap to clone; clones share their connections.
+/// A handle to a Headwater cluster, used to create producers, consumers and admin clients.
+///
+/// It is cheap to clone, and clones share their connections.
+///
+/// # Examples
+///
+/// ```no_run
+/// use headwater_client::{Client, ClientConfig};
+///
+/// # async fn example() -> Result<(), headwater_client::Error> {
+/// let config = ClientConfig::new("localhost:7650").client_id("billing");
+/// let client = Client::connect(config).await?;
+/// println!("connected to {}", client.admin().cluster().await?.cluster_id);
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone, Debug)]
 pub struct Client {
     inner: Arc<Inner>,
@@ -28,11 +43,12 @@ struct Inner {
 }
 
 impl Client {
-    /// Connects, and fails if that is not possible now.
+    /// Connects to the cluster, and fails if no broker is reachable.
     ///
     /// # Errors
     ///
-    /// [`Error::Connect`] if nothing answers, [`Error::InvalidConfig`] for a bad endpoint.
+    /// Returns [`Error::Connect`] if no connection can be established, and [`Error::InvalidConfig`]
+    /// if the endpoint is invalid.
     pub async fn connect(config: ClientConfig) -> Result<Client, Error> {
         let brokers = Brokers::connect(&config).await?;
         Ok(Client {
@@ -40,11 +56,11 @@ impl Client {
         })
     }
 
-    /// Connects with the first call. Must be called within a Tokio runtime.
+    /// Creates a client that connects on first use. Must be called within a Tokio runtime.
     ///
     /// # Errors
     ///
-    /// [`Error::InvalidConfig`] for a bad endpoint.
+    /// Returns [`Error::InvalidConfig`] if the endpoint is invalid.
     pub fn connect_lazy(config: ClientConfig) -> Result<Client, Error> {
         let brokers = Brokers::lazy(&config)?;
         Ok(Client {
@@ -52,7 +68,7 @@ impl Client {
         })
     }
 
-    /// The configuration it was made with.
+    /// Returns the configuration this client was created with.
     pub fn config(&self) -> &ClientConfig {
         &self.inner.config
     }
@@ -62,40 +78,43 @@ impl Client {
         self.inner.brokers.clone()
     }
 
-    /// Topics and the cluster.
+    /// Returns an [`Admin`] client that shares this client's connections.
     pub fn admin(&self) -> Admin {
         Admin::new(self.brokers())
     }
 
-    /// A producer with its own connections; it starts with the first record. Must be called within
-    /// a Tokio runtime.
+    /// Creates a [`Producer`] with its own connections, which it opens when the first record is
+    /// sent. Must be called within a Tokio runtime.
     ///
     /// # Errors
     ///
-    /// [`Error::InvalidConfig`] if `config` cannot work.
+    /// Returns [`Error::InvalidConfig`] if `config` is invalid.
     pub fn producer(&self, config: ProducerConfig) -> Result<Producer, Error> {
         Producer::start(&self.inner.config, config)
     }
 
-    /// Says what to read, then [`build`](ConsumerBuilder::build)s a consumer with its own
-    /// connections.
+    /// Returns a builder for a [`Consumer`](crate::Consumer). Select topics or partitions, then
+    /// call [`build`](ConsumerBuilder::build). The consumer has its own connections.
     pub fn consumer(&self) -> ConsumerBuilder {
         ConsumerBuilder::new(self.clone())
     }
 
-    /// Says what to read as a member of a group (`name` or `namespace/name`), then
-    /// [`build`](GroupBuilder::build)s a consumer.
+    /// Returns a builder for a [`GroupConsumer`](crate::GroupConsumer) in the group `name` or
+    /// `namespace/name`. Select topics, then call [`build`](GroupBuilder::build).
     pub fn group(&self, group: impl Into<String>) -> GroupBuilder {
         GroupBuilder::new(self.clone(), group.into())
     }
 
-    /// Appends `records` to one partition in one call. With `expected_offset` it is conditional:
-    /// refused with reason `OFFSET_MISMATCH` unless the next offset is this one.
+    /// Appends `records` to one partition as a single batch, without a [`Producer`].
+    ///
+    /// With `expected_offset` the append is conditional: it is rejected with the reason
+    /// `OFFSET_MISMATCH` unless that is the partition's next offset.
     ///
     /// # Errors
     ///
-    /// [`Error::Broker`] as the broker says. Not retried: after [`Error::Connection`] or
-    /// [`Error::Timeout`] the outcome is unknown, which `expected_offset` makes safe to ask again.
+    /// Returns [`Error::Broker`] if the broker rejects the batch. The request is not retried. After
+    /// [`Error::Connection`] or [`Error::Timeout`] the outcome is unknown; `expected_offset` makes
+    /// a retry safe.
     pub async fn append(
         &self,
         topic: &str,
@@ -120,7 +139,7 @@ impl Client {
         let answer = admin.any().producer_service().produce(request).await;
         let mut acks = admin.answer(answer)?.acks;
         let Some(ack) = acks.pop() else {
-            return Err(Error::protocol("Produce has acknowledged nothing"));
+            return Err(Error::protocol("the Produce response has no acknowledgement"));
         };
         match ack.error {
             Some(error) => Err(error.into()),

@@ -1,28 +1,28 @@
-//! A clock that goes on while the machine sleeps, which `Instant` does not promise.
+//! A monotonic clock that keeps running during system suspend, which `Instant` does not guarantee.
 
 use std::time::Duration;
 
 use rustix::time::ClockId;
 
-/// Linux stops its monotonic clock in suspend, and has another that goes on.
+/// On Linux, `CLOCK_MONOTONIC` stops during suspend and `CLOCK_BOOTTIME` does not.
 #[cfg(target_os = "linux")]
 const CLOCK: ClockId = ClockId::Boottime;
 #[cfg(not(target_os = "linux"))]
 const CLOCK: ClockId = ClockId::Monotonic;
 
-/// Time since some point before the start of this process. What must not be older than the
-/// delivery timeout is measured by it: a laptop that slept for an hour must not resend.
+/// Time since an arbitrary point before this process started. It measures the delivery timeout, so
+/// that a laptop does not resend batches after sleeping for an hour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct BootTime(pub(crate) Duration);
 
 impl BootTime {
     pub(crate) fn now() -> BootTime {
         let now = rustix::time::clock_gettime(CLOCK);
-        // Both are never negative, and nanoseconds are below a second.
+        // Neither value is negative, and the nanoseconds are below one second.
         BootTime(Duration::new(now.tv_sec as u64, now.tv_nsec as u32))
     }
 
-    /// Zero if `earlier` is later.
+    /// Returns the time since `earlier`, or zero if `earlier` is later.
     pub(crate) fn since(self, earlier: BootTime) -> Duration {
         self.0.saturating_sub(earlier.0)
     }
@@ -32,7 +32,7 @@ impl BootTime {
     }
 }
 
-/// Milliseconds since the epoch, for timestamps of records.
+/// Milliseconds since the Unix epoch, for record timestamps.
 pub(crate) fn wall_clock_ms() -> i64 {
     let since_epoch = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     since_epoch.map_or(0, |since| {

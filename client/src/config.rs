@@ -1,4 +1,4 @@
-//! Where the brokers are and how long to wait for them.
+//! Client configuration: endpoints, timeouts and backoff.
 
 use std::net::Ipv6Addr;
 use std::time::Duration;
@@ -7,41 +7,47 @@ use http::uri::Authority;
 
 use crate::error::Error;
 
-/// Environment variable that names the endpoint: `host:port` or a URL, or several with commas.
+/// The environment variable that holds the endpoint: `host:port` or a URL, or a comma-separated
+/// list of them.
 pub const ENDPOINT_ENV: &str = "HEADWATER_ENDPOINT";
 
-/// Endpoint that is used when nothing names another.
+/// The endpoint used if [`ENDPOINT_ENV`] is not set.
 pub const ENDPOINT_DEFAULT: &str = "localhost:7650";
 
-/// Port of an endpoint that names none.
+/// Port of an endpoint that does not specify one.
 const PORT_DEFAULT: u16 = 7650;
 
-/// How to reach a cluster. Any of its brokers will do.
+/// Connection settings of a [`Client`](crate::Client).
+///
+/// Any broker can serve as the endpoint; the client discovers the others.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClientConfig {
-    /// `host:port` or `http://host:port`; without a port it is 7650. Several with commas: the first
-    /// that answers tells of the others. Default: `HEADWATER_ENDPOINT`, else `localhost:7650`.
+    /// The bootstrap address, as `host:port` or `http://host:port`. The port defaults to 7650.
+    ///
+    /// In a comma-separated list, the first broker that responds is used to discover the others.
+    /// Default: `HEADWATER_ENDPOINT`, or else `localhost:7650`.
     pub endpoint: String,
-    /// Told to the broker with every call, for its logs. Default: `headwater-rust`.
+    /// An identifier sent with every request, for the broker's logs. Default: `headwater-rust`.
     pub client_id: String,
-    /// How long a connection may take to come about. Default: 10 s.
+    /// Maximum time to establish a connection. Default: 10 s.
     pub connect_timeout: Duration,
-    /// How long a call may take, and how long a batch may wait for its answer before the
-    /// connection is given up. Default: 30 s.
+    /// Maximum duration of a request. Also the maximum time a batch waits for its acknowledgement
+    /// before the connection is closed. Default: 30 s.
     pub request_timeout: Duration,
-    /// How long an answerless connection may stay before it is probed; it is given up 5 s later.
-    /// Default: 15 s.
+    /// Time without a response after which a keepalive ping is sent. The connection is closed if
+    /// the ping is not acknowledged within 5 s. Default: 15 s.
     pub keepalive_interval: Duration,
-    /// First pause before connecting again; doubles with every failure, with jitter.
-    /// Default: 50 ms.
+    /// Initial delay before reconnecting. It doubles with each failure and is jittered. Default: 50
+    /// ms.
     pub backoff_initial: Duration,
-    /// Longest pause before connecting again. Default: 2 s.
+    /// Maximum delay before reconnecting. Default: 2 s.
     pub backoff_max: Duration,
 }
 
 impl ClientConfig {
-    /// The defaults for `endpoint` (`host:port` or a URL, or several with commas).
+    /// Creates a configuration with default settings for `endpoint`: `host:port` or a URL, or a
+    /// comma-separated list of them.
     pub fn new(endpoint: impl Into<String>) -> ClientConfig {
         ClientConfig {
             endpoint: endpoint.into(),
@@ -54,7 +60,8 @@ impl ClientConfig {
         }
     }
 
-    /// The defaults, with the endpoint from `HEADWATER_ENDPOINT` if that is set.
+    /// Creates a configuration with default settings and the endpoint from `HEADWATER_ENDPOINT`, or
+    /// [`ENDPOINT_DEFAULT`] if that is unset or empty.
     pub fn from_env() -> ClientConfig {
         match std::env::var(ENDPOINT_ENV) {
             Ok(endpoint) if !endpoint.is_empty() => ClientConfig::new(endpoint),
@@ -62,25 +69,25 @@ impl ClientConfig {
         }
     }
 
-    /// The same with another client id.
+    /// Sets the client id that is sent with every request.
     pub fn client_id(mut self, client_id: impl Into<String>) -> ClientConfig {
         self.client_id = client_id.into();
         self
     }
 
-    /// The same with another bound on the time to connect.
+    /// Sets the maximum time to establish a connection.
     pub fn connect_timeout(mut self, timeout: Duration) -> ClientConfig {
         self.connect_timeout = timeout;
         self
     }
 
-    /// The same with another bound on the time of a call.
+    /// Sets the maximum duration of a request.
     pub fn request_timeout(mut self, timeout: Duration) -> ClientConfig {
         self.request_timeout = timeout;
         self
     }
 
-    /// The same with other pauses between attempts to connect.
+    /// Sets the initial and maximum delay between connection attempts.
     pub fn backoff(mut self, initial: Duration, max: Duration) -> ClientConfig {
         self.backoff_initial = initial;
         self.backoff_max = max;
@@ -95,26 +102,26 @@ impl Default for ClientConfig {
 }
 
 impl ClientConfig {
-    /// Where the endpoint leads, as `host:port`; of several addresses the first.
+    /// Returns the endpoint's first address as `host:port`.
     ///
     /// # Errors
     ///
-    /// [`Error::InvalidConfig`] if one of them leads nowhere.
+    /// Returns [`Error::InvalidConfig`] if any of the endpoint's addresses is invalid.
     pub fn address(&self) -> Result<String, Error> {
         Ok(self.addresses()?.swap_remove(0))
     }
 
-    /// All addresses of the endpoint, as `host:port`. There is at least one.
+    /// Returns all of the endpoint's addresses as `host:port`. The list is never empty.
     ///
     /// # Errors
     ///
-    /// [`Error::InvalidConfig`] if one of them leads nowhere.
+    /// Returns [`Error::InvalidConfig`] if any address is invalid.
     pub fn addresses(&self) -> Result<Vec<String>, Error> {
         self.endpoint.split(',').map(address).collect()
     }
 }
 
-/// Reads one address.
+/// Parses one address into `host:port`.
 fn address(endpoint: &str) -> Result<String, Error> {
     let endpoint = endpoint.trim();
     let address = match endpoint.split_once("://") {

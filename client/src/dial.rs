@@ -1,4 +1,4 @@
-//! A connection that may lead to any of several brokers.
+//! Dials one of several broker addresses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,24 +10,26 @@ use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tower::{BoxError, Service as _};
 
-/// How long one of several addresses may take to say something: a broker that is frozen or starts takes connections, too.
+/// Time allowed for the server's first bytes when there are several addresses. A frozen or starting
+/// broker also accepts TCP connections.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
-/// The addresses that a connection may lead to, and the one that it does.
+/// The candidate addresses of a connection, and the one in use.
 #[derive(Debug)]
 pub(crate) struct Ways {
-    /// What the application has given. At least one.
+    /// The addresses configured by the application. Never empty.
     given: Vec<String>,
     state: Mutex<State>,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    /// Where to begin among the given ones: behind the one that was taken last, which may be gone.
+    /// Index of the configured address to try first: the one after the last used, which may be
+    /// down.
     next: usize,
-    /// Other brokers of the cluster, for the case that no given one answers.
+    /// Other brokers of the cluster, tried if no configured address responds.
     learned: Vec<String>,
-    /// The one that the connection leads to, or led to when it broke.
+    /// The address in use, or the last one if the connection broke.
     taken: Option<String>,
     /// Tried first by the next connection.
     preferred: Option<String>,
@@ -35,14 +37,14 @@ struct State {
 
 impl Ways {
     pub(crate) fn new(given: Vec<String>) -> Arc<Ways> {
-        assert!(!given.is_empty(), "a connection leads somewhere");
+        assert!(!given.is_empty(), "a connection needs at least one address");
         Arc::new(Ways {
             given,
             state: Mutex::default(),
         })
     }
 
-    /// The first address that was given.
+    /// The first configured address.
     pub(crate) fn first(&self) -> &str {
         &self.given[0]
     }
@@ -52,7 +54,7 @@ impl Ways {
         self.state.lock().taken.as_deref() == Some(address)
     }
 
-    /// Takes notice of the brokers that there are.
+    /// Replaces the discovered broker addresses.
     pub(crate) fn learn(&self, brokers: impl Iterator<Item = String>) {
         let is_new = |address: &String| !address.is_empty() && !self.given.contains(address);
         self.state.lock().learned = brokers.filter(is_new).collect();
@@ -65,7 +67,7 @@ impl Ways {
         state.taken = None;
     }
 
-    /// For people: where the connection leads, or may lead.
+    /// The current address, or else the configured ones, for messages.
     pub(crate) fn describe(&self) -> String {
         let taken = self.state.lock().taken.clone();
         taken.unwrap_or_else(|| self.given.join(", "))
@@ -87,8 +89,8 @@ impl Ways {
         state.taken = Some(address);
     }
 
-    /// Connects to the first address that answers, or else to one that takes connections. All of them together have as long as
-    /// `timeout`.
+    /// Connects to the first address that responds, or else to one that at least accepts the
+    /// connection. `timeout` covers all attempts together.
     pub(crate) async fn dial(
         self: Arc<Ways>,
         timeout: Duration,
@@ -121,7 +123,7 @@ impl Ways {
     }
 }
 
-/// Whether somebody is there: a server begins with its settings, as HTTP/2 demands.
+/// Whether the server is responsive. HTTP/2 requires it to send its settings first.
 async fn speaks(connected: &TokioIo<TcpStream>, patience: Duration) -> bool {
     let mut byte = [0];
     let peek = connected.inner().peek(&mut byte);

@@ -1,193 +1,222 @@
-//! What can go wrong, with the facts.
+//! The SDK's error types.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub use tonic::Code;
 
-/// What went wrong. The text says what, why and what to do; the fields are for programs.
+/// The error type of all client operations.
+///
+/// The `Display` text describes the problem and, where possible, the remedy. Programs should match
+/// on the variant or on [`reason`](Error::reason), not on the text.
+///
+/// # Examples
+///
+/// ```no_run
+/// use headwater_client::Error;
+///
+/// # async fn example(admin: headwater_client::Admin) -> Result<(), Error> {
+/// match admin.get_topic("orders").await {
+///     Ok(topic) => println!("{} partitions", topic.partitions),
+///     Err(error) if error.reason() == "TOPIC_NOT_FOUND" => println!("no such topic"),
+///     Err(error) if error.retriable() => println!("try again later: {error}"),
+///     Err(error) => return Err(error),
+/// }
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The broker answered, with an error.
+    /// The broker responded with an error.
     #[error("{0}")]
     Broker(Box<BrokerError>),
-    /// No connection came about.
+    /// No connection could be established.
     #[error("cannot connect to {endpoint}: {cause}; is a broker running there?")]
     Connect {
-        /// Where to.
+        /// The address that was dialed.
         endpoint: String,
-        /// Why not.
+        /// The underlying error.
         cause: String,
     },
-    /// The connection broke during a call; whether the call had an effect is unknown.
+    /// The connection broke during a request. The request may or may not have taken effect.
     #[error("the connection to {endpoint} broke: {cause}")]
     Connection {
-        /// Where to.
+        /// The broker's address.
         endpoint: String,
-        /// What was seen.
+        /// The underlying error.
         cause: String,
     },
-    /// No answer in time; whether the call had an effect is unknown.
+    /// No response arrived in time. The request may or may not have taken effect.
     #[error("no answer from {endpoint} within {after:?}")]
     Timeout {
-        /// Where to.
+        /// The broker's address.
         endpoint: String,
-        /// The bound.
+        /// The timeout that expired.
         after: Duration,
     },
-    /// A consumer's position cannot be read.
+    /// A consumer's position is outside the partition's readable range.
+    ///
+    /// See [`OnOutOfRange`](crate::OnOutOfRange) for resetting it automatically.
     #[error(
         "{topic}/{partition}: offset {offset} is out of range, offsets {log_start_offset} to \
          {high_watermark} can be read; seek, or choose earliest or latest for this case"
     )]
     OffsetOutOfRange {
-        /// The topic.
+        /// The topic name.
         topic: String,
-        /// The partition.
+        /// The partition number.
         partition: u32,
-        /// The position.
+        /// The consumer's position.
         offset: u64,
-        /// The oldest offset that can be read.
+        /// The oldest readable offset.
         log_start_offset: u64,
-        /// The end of what can be read.
+        /// The exclusive end of the readable range.
         high_watermark: u64,
     },
-    /// The broker's or the tier's copy of these records is damaged and there is no other.
+    /// A range of records is damaged on the broker or in the tier, and no intact copy exists.
+    ///
+    /// See [`ConsumerBuilder::skip_data_loss`](crate::ConsumerBuilder::skip_data_loss) for skipping
+    /// such ranges.
     #[error(
         "{topic}/{partition}: offsets {start_offset} to {end_offset} (exclusive) are damaged {}; \
          seek past them, or choose to skip such ranges",
         place(object.as_deref())
     )]
     DataLoss {
-        /// The topic.
+        /// The topic name.
         topic: String,
-        /// The partition.
+        /// The partition number.
         partition: u32,
-        /// First damaged offset.
+        /// The first damaged offset.
         start_offset: u64,
-        /// First offset behind the damage.
+        /// The first offset after the damaged range.
         end_offset: u64,
-        /// The object of the tier that is missing or not what it was; absent: the damage is on
-        /// the broker's disk.
+        /// The tier object that is missing or corrupt. `None` if the damage is on the broker's
+        /// disk.
         object: Option<String>,
     },
-    /// What the broker sent of a partition is damaged.
+    /// A batch received from the broker is corrupt.
     #[error(
         "{topic}/{partition}: the batch read at offset {offset} is damaged: {cause}; read it \
          again, or seek past it"
     )]
     Unreadable {
-        /// The topic.
+        /// The topic name.
         topic: String,
-        /// The partition.
+        /// The partition number.
         partition: u32,
-        /// The position.
+        /// The consumer's position.
         offset: u64,
-        /// What is wrong.
+        /// The decoding error.
         cause: String,
     },
-    /// A batch takes more memory than the consumer may use to open it.
+    /// A batch decompresses to more than the consumer's
+    /// [`decoded_bytes_max`](crate::ConsumerBuilder::decoded_bytes_max).
     #[error(
         "{topic}/{partition}: offsets {start_offset} to {end_offset} (exclusive) are one batch \
          that decompresses to more than the consumer's decoded_bytes_max of {limit} bytes; raise \
          that, or seek past them"
     )]
     DecodedTooLarge {
-        /// The topic.
+        /// The topic name.
         topic: String,
-        /// The partition.
+        /// The partition number.
         partition: u32,
-        /// First offset of the batch.
+        /// The first offset of the batch.
         start_offset: u64,
-        /// First offset behind the batch.
+        /// The first offset after the batch.
         end_offset: u64,
         /// The limit in bytes.
         limit: usize,
     },
-    /// A batch was sent and its answer never came within the delivery timeout, or the broker has
-    /// forgotten this producer. The records may be stored or not; they are not sent again.
+    /// The records may or may not have been stored, and the producer will not resend them.
+    ///
+    /// Either a batch was sent but not acknowledged within the delivery timeout, or the broker no
+    /// longer has this producer's state.
     #[error(
         "{topic}/{partition}: it is unknown whether records were stored, {records} in all: {cause}; read \
          the partition to find out before sending them again"
     )]
     OutcomeUnknown {
-        /// The topic.
+        /// The topic name.
         topic: String,
-        /// The partition.
+        /// The partition number.
         partition: u32,
-        /// How many records.
+        /// The number of affected records.
         records: u32,
-        /// Why it is unknown.
+        /// The reason the outcome is unknown.
         cause: String,
     },
-    /// A batch could not be stored within the delivery timeout. It certainly is not stored.
+    /// A batch was not stored within the delivery timeout. It is guaranteed not to be stored, so it
+    /// is safe to send again.
     #[error("{topic}/{partition}: not stored within {after:?}: {cause}")]
     DeliveryTimeout {
-        /// The topic.
+        /// The topic name.
         topic: String,
-        /// The partition.
+        /// The partition number.
         partition: u32,
         /// The delivery timeout.
         after: Duration,
-        /// What stood in the way.
+        /// The last error that prevented delivery.
         cause: String,
     },
-    /// An earlier batch has failed, and the producer was asked to
-    /// [stop there](crate::ProducerConfig::stop_on_failure). The record certainly is not stored.
+    /// The record was not sent, because an earlier batch failed and
+    /// [`stop_on_failure`](crate::ProducerConfig::stop_on_failure) is set. It is guaranteed not to
+    /// be stored.
     #[error("not sent, since an earlier batch has failed: {cause}")]
     NotSent {
-        /// Why the earlier batch has failed.
+        /// The error of the earlier batch.
         cause: String,
     },
-    /// Somebody else has taken this producer's name, and it has stopped for good.
+    /// Another producer has taken over this producer's name. This producer has stopped permanently.
     #[error(
         "this producer was fenced: another producer took the name {name}; give each producer a \
          unique name, then restart this one"
     )]
     Fenced {
-        /// The name.
+        /// The producer name.
         name: String,
     },
-    /// A record is larger than a batch may be, or than the producer's buffer.
+    /// A record exceeds the maximum batch size or the producer's buffer size.
     #[error("a record of {bytes} bytes is larger than the limit of {limit} bytes ({limit_name})")]
     RecordTooLarge {
-        /// Its size.
+        /// The size of the record in bytes.
         bytes: usize,
-        /// The limit.
+        /// The limit in bytes.
         limit: usize,
-        /// Which limit.
+        /// The name of the limit that was exceeded.
         limit_name: &'static str,
     },
-    /// There is no such topic.
+    /// The topic does not exist.
     #[error("topic {topic} does not exist; create it, or check the name")]
     NoSuchTopic {
-        /// What was asked for.
+        /// The requested topic name.
         topic: String,
     },
-    /// The topic has no such partition.
+    /// The topic exists, but the partition does not.
     #[error("{topic} has {partitions} partitions, there is no partition {partition}")]
     NoSuchPartition {
-        /// The topic.
+        /// The topic name.
         topic: String,
-        /// The partition.
+        /// The requested partition.
         partition: u32,
-        /// How many there are, numbered from 0.
+        /// The topic's partition count. Partitions are numbered from 0.
         partitions: u32,
     },
     /// A record cannot be encoded.
     #[error("{0}")]
     Record(#[from] headwater_record::RecordError),
-    /// A setting cannot work.
+    /// A setting or argument is invalid.
     #[error("{message}")]
     InvalidConfig {
-        /// Which, and why.
+        /// A description of the problem.
         message: String,
     },
-    /// The broker said something that the contract does not allow.
+    /// The broker's response violates the protocol.
     #[error("the broker broke the protocol: {message}")]
     Protocol {
-        /// What it said.
+        /// A description of the violation.
         message: String,
     },
     /// The producer or consumer was closed.
@@ -195,25 +224,26 @@ pub enum Error {
     Closed,
 }
 
-/// What the broker said, from gRPC status and `google.rpc` details.
+/// An error returned by a broker, decoded from the gRPC status and its `google.rpc` details.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}{}", if reason.is_empty() { String::new() } else { format!(" ({reason})") })]
 pub struct BrokerError {
-    /// The gRPC code.
+    /// The gRPC status code.
     pub code: Code,
-    /// Stable, UPPER_SNAKE; empty if the answer had none (not a Headwater broker).
+    /// A stable identifier in `UPPER_SNAKE_CASE`, such as `TOPIC_NOT_FOUND`. Empty if the response
+    /// had none, which means that the server is not a Headwater broker.
     pub reason: String,
-    /// For people.
+    /// A human-readable description.
     pub message: String,
-    /// Facts by name: the limit, the actual offset, the bounds.
+    /// Machine-readable details, such as a limit, an offset or a range.
     pub metadata: BTreeMap<String, String>,
-    /// Whether the very same request may succeed later.
+    /// Whether the same request may succeed later.
     pub retriable: bool,
-    /// How long the broker asks to wait first.
+    /// The delay that the broker requests before a retry.
     pub retry_after: Option<Duration>,
 }
 
-/// Where a record was damaged, for people.
+/// Describes the location of damaged records, for the error message.
 fn place(object: Option<&str>) -> String {
     match object {
         Some(object) => format!("in the tier, in object {object}"),
@@ -222,7 +252,9 @@ fn place(object: Option<&str>) -> String {
 }
 
 impl Error {
-    /// Whether the same request may succeed later. False when the outcome is unknown.
+    /// Returns whether the same request may succeed later.
+    ///
+    /// This is `false` if the request's outcome is unknown, because a retry could apply it twice.
     pub fn retriable(&self) -> bool {
         match self {
             Error::Broker(broker) => broker.retriable,
@@ -231,12 +263,13 @@ impl Error {
         }
     }
 
-    /// Whether a call that has no effect, or the same effect twice, may be tried again.
+    /// Whether an idempotent request may be retried.
     pub(crate) fn is_transient(&self) -> bool {
         self.retriable() || matches!(self, Error::Connection { .. } | Error::Timeout { .. })
     }
 
-    /// Stable, UPPER_SNAKE: the broker's reason, or one of this crate.
+    /// Returns a stable identifier of the error in `UPPER_SNAKE_CASE`: the broker's reason, or one
+    /// defined by this crate.
     pub fn reason(&self) -> &str {
         match self {
             Error::Broker(broker) => &broker.reason,
@@ -261,7 +294,7 @@ impl Error {
         }
     }
 
-    /// What the broker said, if it did.
+    /// Returns the broker's error if this is [`Error::Broker`].
     pub fn broker(&self) -> Option<&BrokerError> {
         match self {
             Error::Broker(broker) => Some(broker),
@@ -269,7 +302,7 @@ impl Error {
         }
     }
 
-    /// Where the broker is that should have been asked, if this one said so.
+    /// The address of the correct leader or coordinator, if the broker named one.
     pub(crate) fn leader(&self) -> Option<&str> {
         let broker = self.broker()?;
         if !matches!(&*broker.reason, "NOT_LEADER" | "NOT_COORDINATOR") {
@@ -279,7 +312,7 @@ impl Error {
         Some(address.as_str()).filter(|address| !address.is_empty())
     }
 
-    /// The topic and the partition that it is about, if it is about one.
+    /// The topic and partition that the error refers to, if any.
     pub(crate) fn place(&self) -> Option<(&str, u32)> {
         match self {
             Error::DataLoss {

@@ -1,13 +1,14 @@
-//! The Rust client of Headwater: producer, consumer and administration over gRPC.
+//! The Rust client for Headwater: an asynchronous producer, consumer and admin client over gRPC.
 //!
-//! A [`Client`] is the way in; any broker tells of the others, and each partition is written to and
-//! read from at the one that leads it. The endpoint is `HEADWATER_ENDPOINT`, or `localhost:7650`.
+//! Start with a [`Client`]. It bootstraps from any broker, discovers the others, and sends each
+//! partition's requests to its leader. [`ClientConfig::from_env`] reads the endpoint from
+//! `HEADWATER_ENDPOINT` and defaults to `localhost:7650`. The client requires a Tokio runtime.
 //!
-//! # Sending
+//! # Producing
 //!
-//! [`Producer::send`] hands a record over and gives a future for its outcome. Records are
-//! gathered into batches, which are pipelined; they reach each partition once and in the order
-//! of the calls, whatever breaks on the way.
+//! [`Producer::send`] enqueues a record and returns a future that resolves when the record is
+//! acknowledged. Records are batched and the batches are pipelined. Retries neither duplicate nor
+//! reorder the records of a partition.
 //!
 //! ```no_run
 //! use headwater_client::{Client, ClientConfig, ProducerConfig, ProducerRecord};
@@ -17,7 +18,7 @@
 //! let producer = client.producer(ProducerConfig::new())?;
 //!
 //! let record = ProducerRecord::new("orders", "3 apples").key("customer-7");
-//! let delivery = producer.send(record).await?; // waits only while too much is on its way
+//! let delivery = producer.send(record).await?; // waits only while the buffer is full
 //! let metadata = delivery.await?; // waits for the acknowledgement
 //! println!("stored in {} at {:?}", metadata.partition, metadata.offset);
 //!
@@ -26,13 +27,13 @@
 //! # }
 //! ```
 //!
-//! Who does not want to wait for each record drops the deliveries and calls
-//! [`Producer::flush`], which reports the first failure.
+//! To avoid waiting for each record, drop the deliveries and call [`Producer::flush`], which
+//! returns the first failure.
 //!
-//! # Reading
+//! # Consuming
 //!
-//! A [`Consumer`] reads partitions from a [`Position`] on. After a broken connection it goes on
-//! at the record where it was.
+//! A [`Consumer`] reads partitions from a [`Position`]. After a connection failure it reconnects
+//! and resumes at the next unread record.
 //!
 //! ```no_run
 //! use headwater_client::{Client, ClientConfig, Position};
@@ -49,7 +50,8 @@
 //! # }
 //! ```
 //!
-//! Or record by record, the last five of one partition:
+//! A consumer can also be turned into a stream of records. This reads the last five of one
+//! partition:
 //!
 //! ```no_run
 //! use futures::TryStreamExt;
@@ -67,25 +69,28 @@
 //! # }
 //! ```
 //!
-//! # Reading as a group
+//! # Consumer groups
 //!
-//! Consumers that name the same group share the partitions of their topics, and the group's place is kept on the broker.
+//! Each [`GroupConsumer`] in a group is assigned a share of the subscribed partitions. The cluster
+//! stores the group's committed offsets.
 //!
 //! ```no_run
 //! # async fn example(client: headwater_client::Client) -> Result<(), headwater_client::Error> {
 //! let mut consumer = client.group("billing").topic("orders").build().await?;
 //! for _ in 0..100 {
-//!     let batch = consumer.next_batch().await?; // what came before counts as processed now
+//!     let batch = consumer.next_batch().await?; // marks the previous batch as processed
 //!     for record in &batch.records {
 //!         println!("{}/{}: {:?}", record.partition, record.offset, record.value);
 //!     }
 //! }
-//! consumer.close().await?; // others read on at once
+//! consumer.close().await?; // other members take over immediately
 //! # Ok(())
 //! # }
 //! ```
 //!
 //! # Administration
+//!
+//! [`Admin`] manages topics, consumer groups and brokers.
 //!
 //! ```no_run
 //! use headwater_client::types::TopicConfig;
@@ -99,13 +104,15 @@
 //! # }
 //! ```
 //!
-//! # Failures
+//! # Errors
 //!
-//! Everything fails with [`Error`]: its text says what happened, why and what to do;
-//! [`Error::reason`] and the fields are for programs, and [`Error::retriable`] says whether the
-//! same may succeed later. What is transient is retried here: producers for as long as the
-//! delivery timeout, consumers without end. [`Error::OutcomeUnknown`] is the one that needs
-//! thought: the records may be stored or not, and are never sent again behind your back.
+//! All operations fail with [`Error`]. Its message describes the problem and the remedy. Programs
+//! should use the variant's fields, [`Error::reason`], and [`Error::retriable`], which tells
+//! whether the same request may succeed later.
+//!
+//! Transient failures are retried internally: by producers until the delivery timeout, and by
+//! consumers indefinitely. [`Error::OutcomeUnknown`] needs special care: the records may or may not
+//! have been stored, and the producer does not resend them.
 
 mod admin;
 mod backoff;
@@ -137,14 +144,14 @@ pub use headwater_record::{Batch, BatchBuilder, Compression, Header, Record, Rec
 pub use producer::{Acks, BatchDelivery, Delivery, Producer, ProducerConfig};
 pub use record::{BatchAck, ConsumerRecord, Position, ProducerRecord, RecordMetadata};
 
-/// Messages of the wire contract that administration speaks in: topics, partitions, findings, the
-/// tier.
+/// Protobuf messages used by [`Admin`]: topics, partitions, groups, health findings and tiered
+/// storage.
 pub mod types {
-    /// How a group divides partitions.
+    /// The strategy by which a group assigns partitions to its members.
     pub use headwater_proto::v1::Assignor as GroupAssignor;
-    /// The wire's numbers for codecs, as in [`TopicConfig`].
+    /// The compression setting of a topic, as used in [`TopicConfig`].
     pub use headwater_proto::v1::Compression as CompressionSetting;
-    /// What a check of the tier says on its way.
+    /// An event in the stream returned by [`Admin::verify_tier`](crate::Admin::verify_tier).
     pub use headwater_proto::v1::verify_tier_response::Event as TierEvent;
     pub use headwater_proto::v1::{
         Broker, BrokerDuty, BrokerState, CleanupPolicy, DeletedRecords, Durability,

@@ -1,4 +1,4 @@
-//! Records as an application sees them, before and after the broker.
+//! Records, acknowledgements and positions.
 
 use std::sync::Arc;
 
@@ -8,26 +8,31 @@ use headwater_record::{Header, Record};
 
 use crate::wire::wire_offset;
 
-/// A record to be sent.
+/// A record to send with [`Producer::send`](crate::Producer::send).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerRecord {
-    /// `name` or `namespace/name`.
+    /// The topic, as `name` or `namespace/name`.
     pub topic: Arc<str>,
-    /// Absent: by murmur2 of the key as Kafka does, else any one partition.
+    /// The target partition.
+    ///
+    /// If `None`, it is chosen by the murmur2 hash of the key, as in Kafka. Records without a key
+    /// are spread across partitions batch by batch.
     pub partition: Option<u32>,
-    /// Decides the partition when none is given; kept together with its value.
+    /// The key. It determines the partition if none is given, and is stored with the value.
     pub key: Option<Bytes>,
-    /// Absent is a null value (a tombstone).
+    /// The value. `None` is a null value (a tombstone).
     pub value: Option<Bytes>,
-    /// In order; names may repeat.
+    /// The headers, in order. Names may repeat.
     pub headers: Vec<Header>,
-    /// Milliseconds since the epoch. Absent: now, by this machine's clock.
+    /// The timestamp in milliseconds since the Unix epoch. If `None`, the local time of sending is
+    /// used.
     pub timestamp_ms: Option<i64>,
 }
 
 impl ProducerRecord {
-    /// A record with a value and nothing else. Many records of one topic share its name cheaply
-    /// if an `Arc<str>` is given.
+    /// Creates a record with a value and no key, headers or timestamp.
+    ///
+    /// Pass the topic as an `Arc<str>` to avoid an allocation per record.
     pub fn new(topic: impl Into<Arc<str>>, value: impl Into<Bytes>) -> ProducerRecord {
         ProducerRecord {
             topic: topic.into(),
@@ -39,19 +44,19 @@ impl ProducerRecord {
         }
     }
 
-    /// The same with a key.
+    /// Sets the key.
     pub fn key(mut self, key: impl Into<Bytes>) -> ProducerRecord {
         self.key = Some(key.into());
         self
     }
 
-    /// The same for this very partition.
+    /// Sets the target partition, instead of deriving it from the key.
     pub fn partition(mut self, partition: u32) -> ProducerRecord {
         self.partition = Some(partition);
         self
     }
 
-    /// The same with one more header.
+    /// Appends a header.
     pub fn header(mut self, name: impl Into<String>, value: impl Into<Bytes>) -> ProducerRecord {
         self.headers.push(Header {
             name: name.into(),
@@ -60,45 +65,45 @@ impl ProducerRecord {
         self
     }
 
-    /// The same with a timestamp in milliseconds since the epoch.
+    /// Sets the timestamp, in milliseconds since the Unix epoch.
     pub fn timestamp_ms(mut self, timestamp_ms: i64) -> ProducerRecord {
         self.timestamp_ms = Some(timestamp_ms);
         self
     }
 }
 
-/// Where a record went.
+/// The acknowledgement of a record: its partition, offset and append time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordMetadata {
-    /// The topic as the record named it.
+    /// The topic name, as given in the record.
     pub topic: Arc<str>,
-    /// The partition.
+    /// The partition that the record was written to.
     pub partition: u32,
-    /// Its offset; absent with [`Acks::None`](crate::Acks::None).
+    /// The record's offset. `None` with [`Acks::None`](crate::Acks::None).
     pub offset: Option<u64>,
-    /// The leader's clock when it was appended, in milliseconds since the epoch.
+    /// The leader's time of the append, in milliseconds since the Unix epoch.
     pub append_time_ms: i64,
-    /// It was there already: an earlier attempt had been stored.
+    /// Whether the broker recognized this as a retry of a record that it had already stored.
     pub duplicate: bool,
 }
 
-/// Where a batch went.
+/// The acknowledgement of a batch: its partition, offsets and append time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchAck {
-    /// The partition.
+    /// The partition that the batch was written to.
     pub partition: u32,
-    /// Offset of its first record; absent with [`Acks::None`](crate::Acks::None).
+    /// The offset of the first record. `None` with [`Acks::None`](crate::Acks::None).
     pub base_offset: Option<u64>,
-    /// Offset of its last record; absent with [`Acks::None`](crate::Acks::None).
+    /// The offset of the last record. `None` with [`Acks::None`](crate::Acks::None).
     pub last_offset: Option<u64>,
-    /// The leader's clock when it was appended, in milliseconds since the epoch.
+    /// The leader's time of the append, in milliseconds since the Unix epoch.
     pub append_time_ms: i64,
-    /// It was there already: an earlier attempt had been stored.
+    /// Whether the broker recognized this as a retry of a batch that it had already stored.
     pub duplicate: bool,
 }
 
 impl BatchAck {
-    /// Negative offsets mean that there are none.
+    /// Converts an acknowledgement. Negative offsets become `None`.
     pub(crate) fn from_wire(partition: u32, ack: &v1::PartitionAck) -> BatchAck {
         BatchAck {
             partition,
@@ -110,23 +115,25 @@ impl BatchAck {
     }
 }
 
-/// A record that was read. `key` and `value` share the memory of the message that they came in:
-/// copy what is kept for long.
+/// A record returned by a consumer.
+///
+/// `key` and `value` share the buffer of the response that they arrived in. Copy them if you keep
+/// them for long, so that the buffer can be freed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerRecord {
-    /// The topic as it was subscribed.
+    /// The topic name, as given in the subscription.
     pub topic: Arc<str>,
-    /// The partition.
+    /// The partition that the record was read from.
     pub partition: u32,
-    /// Its place in the partition.
+    /// The record's offset in its partition.
     pub offset: u64,
-    /// Milliseconds since the epoch.
+    /// The timestamp in milliseconds since the Unix epoch.
     pub timestamp_ms: i64,
-    /// Absent is a null key.
+    /// The key. `None` is a null key.
     pub key: Option<Bytes>,
-    /// Absent is a null value (a tombstone).
+    /// The value. `None` is a null value (a tombstone).
     pub value: Option<Bytes>,
-    /// In order; names may repeat.
+    /// The headers, in order. Names may repeat.
     pub headers: Vec<Header>,
 }
 
@@ -144,19 +151,19 @@ impl ConsumerRecord {
     }
 }
 
-/// A place in a partition to read from.
+/// A position in a partition from which to start reading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Position {
-    /// This very offset; it may equal the high watermark (the next record to come).
+    /// An exact offset. It may equal the high watermark, to start at the next record written.
     Offset(u64),
-    /// The first record whose timestamp is at least this, in milliseconds since the epoch; the
-    /// high watermark if there is none.
+    /// The first record with at least this timestamp, in milliseconds since the Unix epoch.
+    /// Resolves to the high watermark if there is no such record.
     Timestamp(i64),
-    /// The oldest record that can still be read.
+    /// The oldest readable record.
     Earliest,
-    /// Behind the newest record that can be read.
+    /// The high watermark, so that only new records are read.
     Latest,
-    /// The high watermark less this many offsets, at least the earliest.
+    /// This many offsets before the high watermark, but not before the oldest readable record.
     LastN(u64),
 }
 
@@ -177,7 +184,7 @@ impl From<Position> for v1::Position {
 }
 
 impl Position {
-    /// `None` if it is of no kind that this version knows.
+    /// Returns `None` for a kind of position that this version does not know.
     pub(crate) fn from_wire(position: v1::Position) -> Option<Position> {
         use v1::position::Position as Wire;
         Some(match position.position? {

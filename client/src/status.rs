@@ -1,4 +1,4 @@
-//! From gRPC status and `google.rpc` details, and from entries of answers, to [`Error`].
+//! Converts gRPC statuses, their `google.rpc` details, and per-entry errors to [`Error`].
 
 use std::error::Error as StdError;
 use std::time::Duration;
@@ -9,11 +9,11 @@ use tonic_types::StatusExt;
 
 use crate::error::{BrokerError, Error};
 
-/// `ErrorInfo.domain` of what Headwater says.
+/// The `ErrorInfo.domain` of Headwater's errors.
 const DOMAIN: &str = "headwater.dev";
 
-/// What a failed call means. Only a status that carries Headwater's details, or none of our own
-/// transport's making, is the broker's word.
+/// Converts the status of a failed call. It becomes `Error::Broker` only if it carries Headwater's
+/// details or did not originate in our own transport.
 pub(crate) fn error(endpoint: &str, request_timeout: Duration, status: &Status) -> Error {
     let details = status.get_error_details();
     if let Some(info) = details.error_info().filter(|info| info.domain == DOMAIN) {
@@ -56,8 +56,8 @@ pub(crate) fn error(endpoint: &str, request_timeout: Duration, status: &Status) 
     }))
 }
 
-/// Whether the call's own time was up, by the clock of either side. A broker says it with tonic's words, and the code of
-/// calls that were cancelled.
+/// Whether the call's deadline expired on either side. A broker reports this as `Cancelled` with
+/// tonic's timeout message.
 fn is_timeout(status: &Status) -> bool {
     in_chain::<TimeoutExpired>(status)
         || match status.code() {
@@ -67,7 +67,7 @@ fn is_timeout(status: &Status) -> bool {
         }
 }
 
-/// What somebody who is not a Headwater broker (a proxy, another server) said.
+/// The message for a status without Headwater's details, as from a proxy or another server.
 fn plain_message(status: &Status) -> String {
     let description = status.code().description();
     match status.code() {
@@ -82,7 +82,7 @@ fn plain_message(status: &Status) -> String {
 }
 
 impl From<v1::Error> for Error {
-    /// The error that one entry of an answer holds.
+    /// Converts the error of one entry in a response.
     fn from(error: v1::Error) -> Error {
         Error::Broker(Box::new(BrokerError {
             code: Code::from_i32(error.code),
@@ -99,7 +99,8 @@ fn in_chain<T: StdError + 'static>(error: &(dyn StdError + 'static)) -> bool {
     std::iter::successors(Some(error), |&error| error.source()).any(|error| error.is::<T>())
 }
 
-/// The first cause, which says most: "connection refused" rather than "transport error".
+/// The root cause, which is the most informative: "connection refused" rather than "transport
+/// error".
 pub(crate) fn innermost(error: &(dyn StdError + 'static)) -> String {
     let first = std::iter::successors(Some(error), |&error| error.source()).last();
     first.map_or_else(String::new, ToString::to_string)
@@ -114,7 +115,7 @@ mod tests {
     fn broker_error(status: &Status) -> BrokerError {
         match error("host:1", Duration::from_secs(1), status) {
             Error::Broker(broker) => *broker,
-            other => panic!("not the broker's word: {other:?}"),
+            other => panic!("not a broker error: {other:?}"),
         }
     }
 

@@ -1,4 +1,4 @@
-//! A task that ends with its owner.
+//! A task that is aborted when its owner drops it.
 
 use std::future::{Future, pending};
 use std::pin::Pin;
@@ -17,7 +17,7 @@ impl<T: Send + 'static> Task<T> {
 }
 
 impl<T> Future for Task<T> {
-    /// `None` if the task panicked or the runtime is going down.
+    /// `None` if the task panicked or the runtime is shutting down.
     type Output = Option<T>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<T>> {
@@ -31,7 +31,7 @@ impl<T> Drop for Task<T> {
     }
 }
 
-/// Waits for a task if there is one.
+/// Awaits the task if there is one, and otherwise never completes.
 pub(crate) async fn optional<T>(task: &mut Option<Task<T>>) -> Option<T> {
     match task {
         Some(task) => task.await,

@@ -1,4 +1,4 @@
-//! Connections, and what every call carries.
+//! gRPC connections, and the metadata sent with every call.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,10 +27,10 @@ use crate::dial::Ways;
 use crate::error::Error;
 use crate::limits;
 
-/// A channel whose calls say who we are.
+/// A channel that adds the client's identity to each call.
 pub(crate) type Identified = InterceptedService<Channel, Identify>;
 
-/// One connection, which comes about with the first call and again after it broke.
+/// One connection. It is established on first use and again after a failure.
 #[derive(Clone, Debug)]
 pub(crate) struct Transport {
     /// Shared by clones, so that a redirect moves them all.
@@ -42,8 +42,8 @@ pub(crate) struct Transport {
 }
 
 impl Transport {
-    /// A connection whose streams buffer at most `window_bytes` that were not taken. Must be called
-    /// within a Tokio runtime.
+    /// Creates a lazy connection whose streams buffer at most `window_bytes` of unread data. Must
+    /// be called within a Tokio runtime.
     pub(crate) fn lazy(config: &ClientConfig, window_bytes: u32) -> Result<Transport, Error> {
         let ways = Ways::new(config.addresses()?);
         let endpoint = endpoint(config, window_bytes, &ways)?;
@@ -51,7 +51,7 @@ impl Transport {
         Transport::new(config, endpoint, channel, ways)
     }
 
-    /// A connection that is there.
+    /// Like `lazy`, but connects immediately.
     pub(crate) async fn connect(
         config: &ClientConfig,
         window_bytes: u32,
@@ -87,21 +87,22 @@ impl Transport {
         })
     }
 
-    /// The same connection for calls that any broker serves: what another one leads it hands on.
+    /// The same connection with forwarding enabled: the broker forwards requests for partitions
+    /// that it does not lead.
     pub(crate) fn handing_on(&self) -> Transport {
         let mut transport = self.clone();
         transport.identify.is_direct = false;
         transport
     }
 
-    /// The same connection for calls that the broker answers without asking others.
+    /// The same connection with forwarding disabled.
     pub(crate) fn direct(&self) -> Transport {
         let mut transport = self.clone();
         transport.identify.is_direct = true;
         transport
     }
 
-    /// Whether the broker behind it hands on what another one leads.
+    /// Whether forwarding is enabled.
     pub(crate) fn hands_on(&self) -> bool {
         !self.identify.is_direct
     }
@@ -117,17 +118,17 @@ impl Transport {
         *self.channel.lock() = self.endpoint.connect_with_connector_lazy(connector);
     }
 
-    /// Whether it leads to the broker at this address.
+    /// Whether it is connected to the broker at this address.
     pub(crate) fn leads_to(&self, address: &str) -> bool {
         self.ways.leads_to(address)
     }
 
-    /// Whether both are one connection.
+    /// Whether both are the same connection.
     pub(crate) fn is(&self, other: &Transport) -> bool {
         Arc::ptr_eq(&self.ways, &other.ways)
     }
 
-    /// Takes notice of where else the cluster can be reached.
+    /// Sets the other broker addresses to fall back to.
     pub(crate) fn learn(&self, brokers: impl Iterator<Item = String>) {
         self.ways.learn(brokers);
     }
@@ -139,12 +140,12 @@ impl Transport {
         request
     }
 
-    /// What a failed call means.
+    /// Converts the status of a failed call.
     pub(crate) fn error(&self, status: Status) -> Error {
         crate::status::error(&self.ways.describe(), self.request_timeout, &status)
     }
 
-    /// Opens a stream that carries batches, which are not copied on their way.
+    /// Opens a stream that carries batches without copying them.
     pub(crate) async fn stream<Q, A>(
         &self,
         path: &'static str,
@@ -157,7 +158,7 @@ impl Transport {
         framing::call(self.service(), path, requests, limits::MESSAGE_BYTES_MAX).await
     }
 
-    /// Waits for a stream to open, within the time of a request.
+    /// Awaits the opening of a stream, bounded by the request timeout.
     pub(crate) async fn opening<T>(
         &self,
         call: impl Future<Output = Result<T, Status>>,
@@ -168,7 +169,7 @@ impl Transport {
         }
     }
 
-    /// No answer came within the time of a request.
+    /// The error for an expired request timeout.
     pub(crate) fn timeout(&self) -> Error {
         Error::Timeout {
             endpoint: self.ways.describe(),
@@ -227,7 +228,7 @@ fn endpoint(
         .keep_alive_while_idle(true))
 }
 
-/// Connects to whichever broker answers.
+/// A connector that dials the first responsive broker.
 fn connector(
     ways: &Arc<Ways>,
     config: &ClientConfig,
@@ -238,11 +239,11 @@ fn connector(
     tower::service_fn(move |_| Arc::clone(&ways).dial(timeout))
 }
 
-/// Puts the client's id and version on every call.
+/// Adds the client's id and version to every call.
 #[derive(Clone, Debug)]
 pub(crate) struct Identify {
     client_id: MetadataValue<Ascii>,
-    /// Brokers say who leads, in place of handing on what they cannot do themselves.
+    /// Makes brokers name the leader instead of forwarding the request.
     is_direct: bool,
 }
 

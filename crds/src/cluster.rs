@@ -1,4 +1,4 @@
-//! A cluster of brokers, declared.
+//! The `Cluster` resource.
 
 #![allow(
     unreachable_pub,
@@ -23,7 +23,7 @@ use crate::settings::{
 };
 use crate::tier::TierSpec;
 
-/// What a cluster shall be.
+/// The desired state of a cluster.
 #[derive(CustomResource, KubeSchema, Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[kube(
     group = "headwater.dev",
@@ -55,16 +55,16 @@ use crate::tier::TierSpec;
 )]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterSpec {
-    /// How many brokers. Three or more survive the loss of one. Raising it moves partitions to the
-    /// new brokers. Lowering it moves all partitions off the last pods, and then deletes these pods
-    /// and their claims.
+    /// Number of brokers. Three or more tolerate the loss of one. Scaling out moves partitions to
+    /// the new brokers. Scaling in moves all partitions off the highest-numbered pods, then deletes
+    /// those pods and their volume claims.
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = BROKERS_MAX))]
     pub replicas: i32,
 
-    /// Version of the broker. Unset: the operator's own at the creation of the cluster; it stays
-    /// when the operator is upgraded, see `status.version`. Changing it restarts the brokers, unless
-    /// `image.reference` says what runs.
+    /// Broker version. Defaults to the operator's version at the time the cluster was created, and
+    /// does not change when the operator is upgraded; see `status.version`. Changing it restarts
+    /// the brokers, unless `image.reference` is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(
         length(min = 1, max = 64),
@@ -72,71 +72,73 @@ pub struct ClusterSpec {
     )]
     pub version: Option<String>,
 
-    /// Where the broker's image comes from, instead of the operator's own. Changing it restarts the
-    /// broker.
+    /// Overrides the broker image, which defaults to the operator's image. Changing it restarts the
+    /// brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<ImageSpec>,
 
-    /// How long a broker waits for a volume that was bound to a deleted node, in seconds. Then its
-    /// claim is deleted and a new broker takes its place, unless it has the last copy of a partition.
-    /// A volume that is bound to a zone is never given up. Unset: 900.
+    /// Seconds to wait for a volume that was bound to a deleted node. After that, the claim is
+    /// deleted and the broker is replaced, unless it holds the last replica of a partition. A
+    /// volume that is bound to a zone is never abandoned. Defaults to 900.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub replace_after_seconds: Option<i64>,
 
-    /// Stops all changes, a rolling restart included. Brokers go on, and the PodDisruptionBudget
-    /// still follows their health.
+    /// Suspends all changes, including a rolling restart. The brokers keep running, and the
+    /// PodDisruptionBudget is still updated to reflect their health.
     #[serde(default)]
     pub paused: bool,
 
-    /// The disk of each broker.
+    /// Persistent storage of each broker.
     pub storage: StorageSpec,
 
-    /// CPU and memory of each broker. Changing them restarts the brokers.
+    /// Compute resources of each broker. Changing them restarts the brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourcesSpec>,
 
-    /// Everything else about the broker's pod. Changing it restarts the brokers, all but
-    /// `serviceAccountAnnotations`.
+    /// Additional settings for the broker pods. Changing any of them except
+    /// `serviceAccountAnnotations` restarts the brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod: Option<PodSpec>,
 
-    /// Where sealed segments go: a bucket of an object storage. Unset: nowhere, all stays on the
-    /// brokers' disks. Can be added to a running Cluster. Once the object storage has answered a
-    /// broker, it can neither be removed nor moved, see `status.tier`. Changing it restarts the
-    /// broker.
+    /// Object storage bucket to which sealed segments are uploaded. If unset, all data stays on the
+    /// brokers' disks. Can be added to a running Cluster, but cannot be removed or relocated once a
+    /// broker has reached the bucket; see `status.tier`. Changing it restarts the brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tier: Option<TierSpec>,
 
-    /// The Service for clients.
+    /// Settings of the Service that clients connect to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceSpec>,
 
-    /// What a topic has when its creator says nothing. Changing it restarts the brokers.
+    /// Default settings for topics that do not specify their own. Changing them restarts the
+    /// brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topic_defaults: Option<TopicDefaults>,
 
-    /// Namespaces whose Topics this cluster takes; `*` for all. Unset: only its own. Taking a
-    /// namespace away leaves its topics as they are, and no longer follows their resources.
+    /// Namespaces whose Topic resources may refer to this cluster, or `*` for all. Defaults to the
+    /// Cluster's namespace. If a namespace is removed from the list, its topics are kept but its
+    /// Topic resources are no longer reconciled.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = TOPIC_NAMESPACES_MAX), extend("x-kubernetes-list-type" = "set"))]
     pub topic_namespaces: Vec<String>,
 
-    /// The rest of the broker's configuration: a key such as `limits.connections_max` and its
-    /// value, as in the reference of the broker's configuration. Changing it restarts the brokers.
+    /// Additional broker settings as keys and values, such as `limits.connections_max`. See the
+    /// broker configuration reference. Changing them restarts the brokers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX))]
     #[x_kube(
         validation = Rule::new("!self.exists(k, k in ['data_dir', 'form', 'node_name', 'default_namespace', 'shutdown_grace', 'shutdown_delay'] || k.startsWith('listen.') || k.startsWith('internal.'))").message("spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself"),
         validation = Rule::new("!self.exists(k, k in ['join', 'rack'])").message("spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node"),
-        validation = Rule::new("!self.exists(k, k in ['tier.url', 'tier.credentials_dir'])").message("spec.config cannot set tier.url or tier.credentials_dir: they are made from spec.tier"),
+        validation = Rule::new("!self.exists(k, k in ['tier.url', 'tier.credentials_dir'])").message("spec.config cannot set tier.url or tier.credentials_dir: they are derived from \
+             spec.tier"),
         validation = Rule::new("!self.exists(k, k in ['topics.partitions', 'topics.retention_time', 'topics.retention_bytes', 'topics.durability', 'topics.compression', 'topics.message_bytes_max', 'topics.tiering', 'topics.local_retention_time', 'topics.local_retention_bytes'])").message("spec.config cannot set what spec.topicDefaults has a field for: partitions, retention, durability, compression, maxMessageBytes, tiering, localRetention")
     )]
     pub config: BTreeMap<String, ConfigText>,
 
-    /// What becomes of the data when this resource is deleted: `Retain` keeps the volume claims and
-    /// the Secret of the cluster, and applying the resource again opens the same data; `Delete`
-    /// deletes them, for good. What is in the tier stays there with both.
+    /// Determines whether the data is deleted with this resource. `Retain` keeps the volume claims
+    /// and the cluster's Secret, so that applying the resource again reopens the same data.
+    /// `Delete` deletes them permanently. Objects in the tier are kept in both cases.
     #[serde(default)]
     pub deletion_policy: DeletionPolicy,
 }
@@ -146,14 +148,15 @@ fn one() -> i32 {
 }
 
 impl Cluster {
-    /// The spec that the operator accepted last.
+    /// Returns the last spec that the operator accepted.
     pub fn last_valid_spec(&self) -> Option<ClusterSpec> {
         serde_json::from_str(self.status.as_ref()?.last_valid_spec.as_ref()?).ok()
     }
 }
 
 impl ClusterSpec {
-    /// Whether Topics of `namespace` may name this cluster, which lives in `own`.
+    /// Returns whether Topics in `namespace` may refer to this cluster, which is in the namespace
+    /// `own`.
     pub fn takes_topics_of(&self, namespace: &str, own: &str) -> bool {
         match self.topic_namespaces.as_slice() {
             [] => namespace == own,
@@ -162,293 +165,298 @@ impl ClusterSpec {
     }
 }
 
-/// Where the broker's image comes from.
+/// Container image of the brokers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ImageSpec {
-    /// The whole reference, such as `registry.example.com/headwater:0.1.0`, or with a digest.
-    /// Unset: the operator's own image.
+    /// Full image reference with a tag or digest, such as `registry.example.com/headwater:0.1.0`.
+    /// Defaults to the operator's image.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
     pub reference: Option<String>,
-    /// When the node pulls the image. Unset: what Kubernetes does by itself.
+    /// Image pull policy. If unset, the Kubernetes default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pull_policy: Option<PullPolicy>,
-    /// Names of Secrets with logins for the registry.
+    /// Names of Secrets that hold credentials for the image registry.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     pub pull_secrets: Vec<String>,
 }
 
-/// When the node pulls an image.
+/// Image pull policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum PullPolicy {
-    /// At every start of a container.
+    /// Pull the image every time a container starts.
     Always,
-    /// When the node does not have it.
+    /// Pull the image only if it is not present on the node.
     IfNotPresent,
-    /// Never: it must be there.
+    /// Never pull the image. It must be present on the node.
     Never,
 }
 
-/// The disk of a broker.
+/// Persistent storage of a broker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
     validation = Rule::new("quantity(string(self.size)).compareTo(quantity('1Gi')) >= 0").message("spec.storage.size must be at least 1Gi")
 )]
 pub struct StorageSpec {
-    /// How large at least, such as `10Gi`. A larger size makes the volume larger if its StorageClass
-    /// allows that. A smaller size leaves the volume as it is.
+    /// Minimum volume size, such as `10Gi`. Increasing it expands the volume if its StorageClass
+    /// allows expansion. Decreasing it does not shrink the volume.
     pub size: Quantity,
-    /// The StorageClass. Unset: the default one. A volume stays in the class it was made in.
+    /// Name of the StorageClass. If unset, the default StorageClass is used. Existing volumes keep
+    /// their class.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub class_name: Option<String>,
 }
 
-/// CPU and memory, as in a pod.
+/// Compute resource requests and limits, as for a container.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ResourcesSpec {
-    /// What the node must have. Unset memory: the limit. Unset CPU: `100m`.
+    /// Minimum compute resources required. Memory defaults to the memory limit, and CPU to `100m`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 16))]
     pub requests: BTreeMap<String, Quantity>,
-    /// What the broker may use at most. Unset memory: `512Mi`; the broker divides it among its
-    /// parts and refuses to start with too little. Unset CPU: no limit.
+    /// Maximum compute resources allowed. Memory defaults to `512Mi`. The broker divides it among
+    /// its components and fails to start if it is too low. CPU is unlimited by default.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 16))]
     pub limits: BTreeMap<String, Quantity>,
 }
 
-/// Everything about the broker's pod that has no field of its own elsewhere.
+/// Additional settings for the broker pods.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PodSpec {
-    /// More labels.
+    /// Additional labels for the pods.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub labels: BTreeMap<String, String>,
-    /// More annotations.
+    /// Additional annotations for the pods.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub annotations: BTreeMap<String, String>,
-    /// Labels that a node must have.
+    /// Labels that a node must have for a broker to be scheduled on it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints that the pod tolerates.
+    /// Tolerations of the pods.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tolerations: Vec<Toleration>,
-    /// Where the pod may or should run.
+    /// Affinity rules for scheduling the pods.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub affinity: Option<Affinity>,
-    /// How brokers spread. Unset: over zones and nodes where that is possible.
+    /// Topology spread constraints of the pods. By default, brokers are spread across zones and
+    /// nodes where possible.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topology_spread_constraints: Option<Vec<TopologySpreadConstraint>>,
-    /// The PriorityClass.
+    /// Name of the pods' PriorityClass.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub priority_class_name: Option<String>,
-    /// Annotations of the ServiceAccount, as cloud providers use them for identities. They read them
-    /// when a pod is made: after a change, delete the broker's pod.
+    /// Annotations for the ServiceAccount, such as those for a cloud provider's workload identity.
+    /// Providers read them when a pod is created, so delete the broker pods after a change.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub service_account_annotations: BTreeMap<String, String>,
-    /// How long a broker may take to stop, in seconds. Unset: 120.
+    /// Seconds that a broker is given to shut down gracefully. Defaults to 120.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 30, max = 3600))]
     pub termination_grace_period_seconds: Option<i64>,
 }
 
-/// The Service for clients, and who may reach it.
+/// Settings of the Service that clients connect to, and of network access to it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ServiceSpec {
-    /// How it is reached. Unset: `ClusterIP`. Whoever reaches it can read and write every topic.
+    /// Type of the Service. Defaults to `ClusterIP`. Any client that can reach the Service can read
+    /// and write every topic.
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
     pub service_type: Option<ServiceType>,
-    /// Annotations, as cloud providers use them for load balancers.
+    /// Annotations for the Service, such as those that configure a cloud load balancer.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub annotations: BTreeMap<String, String>,
-    /// Who may reach the port of clients, as in a NetworkPolicy. Unset: everybody. Holds where the
-    /// network enforces NetworkPolicies.
+    /// Peers that may connect to the client port, as in a NetworkPolicy. If unset, all sources are
+    /// allowed. Takes effect only if the network plugin enforces NetworkPolicies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = CLIENTS_FROM_MAX))]
     pub clients_from: Vec<NetworkPolicyPeer>,
 }
 
-/// How a Service is reached.
+/// Determines how a Service is exposed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ServiceType {
-    /// Inside of the Kubernetes cluster.
+    /// Reachable only within the Kubernetes cluster.
     #[default]
     ClusterIP,
-    /// On a port of every node.
+    /// Exposed on a port of every node.
     NodePort,
-    /// By a load balancer of the cloud.
+    /// Exposed through a cloud load balancer.
     LoadBalancer,
 }
 
-/// What a topic has when its creator says nothing.
+/// Default settings for topics that do not specify their own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TopicDefaults {
-    /// Partitions of a topic that is created by a client without a count. Unset: 1.
+    /// Number of partitions for a topic that a client creates without specifying one. Defaults to
+    /// 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = PARTITIONS_MAX))]
     pub partitions: Option<i32>,
-    /// How long records are kept. Unset: 7 days, of any size.
+    /// Retention limits for records. Defaults to 7 days with no size limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retention: Option<Retention>,
-    /// When a batch counts as stored. Unset: `fsync`.
+    /// Determines when a batch is considered stored. Defaults to `fsync`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub durability: Option<Durability>,
-    /// How the broker compresses the batches that it builds itself. Unset: `none`.
+    /// Compression codec for batches that the broker builds itself. Defaults to `none`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub compression: Option<Compression>,
-    /// The largest batch that is accepted, as stored. Unset: 1048588.
+    /// Maximum size of a batch, as stored. Defaults to 1048588.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("maxLength" = AMOUNT_MAX, "pattern" = SIZE))]
     pub max_message_bytes: Option<ConfigText>,
-    /// Whether sealed segments are uploaded to the tier. Unset: `true`. Without effect in a Cluster
-    /// without `spec.tier`.
+    /// Whether sealed segments are uploaded to the tier. Defaults to `true`. Has no effect unless
+    /// `spec.tier` is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiering: Option<bool>,
-    /// How long copies of what is in the tier stay on the brokers' disks. Unset: 1 day, of any
-    /// size.
+    /// Retention limits for local copies of segments that are in the tier. Defaults to 1 day with
+    /// no size limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub local_retention: Option<LocalRetention>,
 }
 
-/// What the cluster is.
+/// The most recently observed state of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterStatus {
-    /// The generation of the spec that this status is about.
+    /// The generation of the spec that this status reflects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
-    /// Ready, Reconciling and Stalled.
+    /// The Ready, Reconciling and Stalled conditions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
     /// The cluster's UUID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<String>,
-    /// Where clients inside of Kubernetes connect, `host:port`.
+    /// Address for clients within the Kubernetes cluster, as `host:port`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
-    /// The broker's version while `spec.version` is unset: fixed at creation, and after that the last
-    /// one that was asked for and has served.
+    /// Broker version used while `spec.version` is unset. It is set at creation, and afterwards is
+    /// the last requested version that ran successfully.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// The broker's image while `spec.image.reference` and `spec.version` are unset: fixed at creation,
-    /// and after that the last one that was asked for and has served.
+    /// Broker image used while `spec.image.reference` and `spec.version` are unset. It is set at
+    /// creation, and afterwards is the last requested image that ran successfully.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
-    /// The bucket that holds the sealed segments, such as `s3://acme-logs/headwater/prod`, since the
-    /// object storage has answered a broker. `spec.tier` must name it from then on.
+    /// Bucket that holds the sealed segments, such as `s3://acme-logs/headwater/prod`. It is set
+    /// once a broker has reached the bucket. From then on, `spec.tier` must refer to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tier: Option<String>,
-    /// How many broker pods there are.
+    /// Number of broker pods.
     #[serde(default)]
     pub replicas: i32,
-    /// How many brokers serve.
+    /// Number of brokers that are ready to serve.
     #[serde(default)]
     pub ready_replicas: i32,
-    /// Selects the broker's pods, for `kubectl scale` and autoscalers.
+    /// Label selector for the broker pods, used by `kubectl scale` and autoscalers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selector: Option<String>,
-    /// The brokers, by pod.
+    /// Status of each broker, keyed by pod name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pod"]))]
     pub brokers: Vec<BrokerStatus>,
-    /// A digest of the brokers and racks that partitions were last balanced over. The operator
-    /// rebalances once when these change.
+    /// Digest of the brokers and racks across which partitions were last balanced. The operator
+    /// rebalances once each time they change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub balanced_over: Option<String>,
-    /// The last valid spec, as JSON. It stays in force while a newer one is rejected.
+    /// The last valid spec, as JSON. It remains in effect while a newer spec is rejected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_valid_spec: Option<String>,
-    /// The generation whose configuration a broker rejected. It is not applied later, when no
-    /// broker runs to check it.
+    /// The generation whose configuration a broker rejected. It is recorded so that the
+    /// configuration is not applied later, when no broker is running to validate it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejected_generation: Option<i64>,
-    /// Up to 16 findings of the brokers, the worst first, with their texts as first reported. One
-    /// more follows if most brokers share a node or a zone.
+    /// Up to 16 health findings from the brokers, most severe first, with their text as first
+    /// reported. The operator adds one more if a majority of the brokers share a node or a zone.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub findings: Vec<Finding>,
 }
 
-/// Something that a broker finds wrong.
+/// A health problem reported by a broker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Finding {
-    /// How bad.
+    /// Severity of the finding.
     pub severity: Severity,
-    /// A word for it, such as `TIER_UNAVAILABLE`.
+    /// Machine-readable identifier of the problem, such as `TIER_UNAVAILABLE`.
     pub reason: String,
-    /// What it is about: a broker, a topic's partition, a file.
+    /// The affected object, such as a broker, a partition or a file.
     pub subject: String,
-    /// What is wrong, and why.
+    /// Human-readable description of the problem and its cause.
     pub message: String,
-    /// What to do.
+    /// Recommended action.
     pub remedy: String,
 }
 
 impl Finding {
-    /// Reason of the operator's finding that most brokers share a node.
+    /// Reason of the operator's finding that a majority of the brokers share a node.
     pub const MAJORITY_ON_ONE_NODE: &str = "MAJORITY_ON_ONE_NODE";
-    /// Reason of the operator's finding that most brokers share one of several zones.
+    /// Reason of the operator's finding that a majority of the brokers share one of several zones.
     pub const MAJORITY_IN_ONE_ZONE: &str = "MAJORITY_IN_ONE_ZONE";
 
-    /// Whether the operator raised it. Brokers do not know their nodes.
+    /// Returns whether this is a placement finding. The operator raises these, because brokers do
+    /// not know their nodes.
     pub fn is_about_placement(&self) -> bool {
         [Finding::MAJORITY_ON_ONE_NODE, Finding::MAJORITY_IN_ONE_ZONE].contains(&&*self.reason)
     }
 }
 
-/// How bad a finding is.
+/// Severity of a finding.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 pub enum Severity {
-    /// Something does not work, or data is at risk.
+    /// Functionality is impaired, or data is at risk.
     Critical,
-    /// It needs somebody soon.
+    /// The problem needs attention soon.
     Warning,
 }
 
-/// One broker. A pod's number and a broker's id are unrelated.
+/// Status of one broker. The pod ordinal and the broker ID are unrelated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BrokerStatus {
-    /// The pod.
+    /// Name of the pod.
     pub pod: String,
-    /// The broker's id in the cluster.
+    /// ID of the broker in the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broker_id: Option<i32>,
-    /// UUID of its data directory.
+    /// UUID of the broker's data directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub storage_id: Option<String>,
-    /// The volume claim.
+    /// Name of the PersistentVolumeClaim.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub claim: Option<String>,
-    /// UID of the volume claim.
+    /// UID of the PersistentVolumeClaim.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub claim_uid: Option<String>,
-    /// How large the volume is.
+    /// Capacity of the volume.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capacity: Option<String>,
-    /// Whether the broker on this claim was seen as a member. Only such a claim is deleted when its
-    /// broker has left.
+    /// Whether the broker on this claim has been observed as a cluster member. Only then is the
+    /// claim deleted after its broker has left the cluster.
     #[serde(default)]
     pub joined: bool,
-    /// The node that the pod ran on last.
+    /// Name of the node on which the pod last ran.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// The zone of that node, which is the broker's rack. Unset in a cluster of one broker.
+    /// Zone of the node, used as the broker's rack. Unset in a single-broker cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub zone: Option<String>,
-    /// Version of the program that runs.
+    /// Version of the running broker.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }

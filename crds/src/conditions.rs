@@ -1,128 +1,129 @@
-//! What a status says: the conditions that kstatus, `kubectl wait`, Flux and Argo CD understand,
-//! and every reason that can stand in them.
+//! Status conditions that kstatus, `kubectl wait`, Flux and Argo CD understand, and all their
+//! reasons.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use strum::{EnumIter, IntoStaticStr};
 
-/// Everything that the resource asks for is so.
+/// Condition type: the actual state matches the spec.
 pub const READY: &str = "Ready";
-/// The operator is at work on it, or waits for something that comes by itself.
+/// Condition type: the operator is making progress, or is waiting for something that needs no
+/// intervention.
 pub const RECONCILING: &str = "Reconciling";
-/// Nothing will change until a person changes something; the message says what.
+/// Condition type: progress requires manual intervention, which the message describes.
 pub const STALLED: &str = "Stalled";
 
-/// Why a condition has its value. One word for one cause; `docs/operations/troubleshooting.md` has
-/// a section for each.
+/// The reason of a condition, one per cause. `docs/operations/troubleshooting.md` has a section for
+/// each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EnumIter, IntoStaticStr)]
 pub enum Reason {
-    /// All is as the resource asks.
+    /// The actual state matches the spec.
     Ready,
     /// `spec.paused` is set.
     Paused,
     /// The resource is being deleted.
     Deleting,
 
-    /// Children were written; their controllers are at work.
+    /// Child resources were applied, and their controllers are processing them.
     Applying,
-    /// The broker's pod does not run yet.
+    /// The broker's pod is not running yet.
     BrokerNotReady,
-    /// The broker's pod ends again and again, or cannot start.
+    /// The broker's pod keeps crashing or cannot start.
     BrokerFailing,
-    /// The pod cannot be placed on a node, or its volume cannot be bound.
+    /// The pod cannot be scheduled, or its volume cannot be bound.
     Unschedulable,
     /// The image cannot be pulled.
     ImagePullFailed,
     /// The cluster is being formed.
     Forming,
-    /// The broker is being restarted for a change.
+    /// The broker is being restarted to apply a change.
     Restarting,
-    /// The eviction that a restart needs is refused by a disruption budget.
+    /// A disruption budget blocks the eviction that a restart requires.
     EvictionRefused,
-    /// A broker would refuse this configuration.
+    /// A broker would reject this configuration.
     InvalidConfiguration,
-    /// The resource asks for something that cannot be.
+    /// The spec cannot be satisfied.
     InvalidSpec,
-    /// The Secret with the tier's credentials is not there, or lacks a key.
+    /// The Secret with the tier's credentials does not exist or lacks a key.
     TierCredentialsMissing,
-    /// The disk belongs to another cluster than the Secret says.
+    /// The cluster ID on the disk differs from the one in the Secret.
     ClusterIdMismatch,
-    /// The cluster was formed, and its disk is empty now.
+    /// The cluster was formed earlier, but its disk is now empty.
     StorageLost,
-    /// The claim cannot be made as large as asked.
+    /// The claim cannot be expanded to the requested size.
     ClaimNotResizable,
-    /// The claim is being made larger.
+    /// The claim is being expanded.
     ResizingClaim,
-    /// An object of the name exists and belongs to somebody else.
+    /// An object with the same name exists and has a different owner.
     NameTaken,
-    /// Brokers join or leave.
+    /// Brokers are joining or leaving.
     Scaling,
-    /// The remaining brokers cannot take the partitions of those that are to leave.
+    /// The remaining brokers cannot take over the partitions of the brokers to be removed.
     ScaleInRefused,
-    /// A new broker takes the place of one whose volume is lost.
+    /// A broker whose volume is lost is being replaced.
     Replacing,
-    /// Replicas are being copied or catch up.
+    /// Replicas are being copied or are catching up.
     Replicating,
-    /// Too few brokers are up to elect a leader of the quorum.
+    /// Too few brokers are up to elect a quorum leader.
     QuorumLost,
-    /// The brokers' version runs clusters of one broker only.
+    /// The broker version supports only single-broker clusters.
     VersionTooOld,
     /// The claim of a running broker was deleted.
     ClaimTerminating,
 
-    /// The Cluster that the Topic names does not exist.
+    /// The Cluster that the Topic refers to does not exist.
     ClusterNotFound,
-    /// No operator looks after Clusters of the namespace that the Topic names.
+    /// No operator manages Clusters in the namespace that the Topic refers to.
     ClusterNotOperated,
-    /// The Cluster exists and cannot be asked yet.
+    /// The Cluster exists but is not serving requests yet.
     ClusterNotReady,
-    /// The Cluster does not take topics from this namespace.
+    /// The Cluster does not accept Topics from this namespace.
     NamespaceNotAllowed,
     /// Another, older Topic resource declares the same topic.
     Conflict,
-    /// The topic has more partitions than asked for, and partitions never go away.
+    /// The topic has more partitions than requested, and partitions cannot be removed.
     PartitionsCannotShrink,
-    /// The cluster refused the topic.
+    /// The cluster rejected the topic.
     Refused,
     /// Some partitions have no leader or lack in-sync replicas.
     PartitionsNotInSync,
 
-    /// The operator met an error that may pass; it tries again.
+    /// The operator hit a possibly transient error and will retry.
     Error,
 }
 
 impl Reason {
-    /// As it stands in a condition.
+    /// Returns the reason as it appears in a condition.
     pub fn as_str(self) -> &'static str {
         self.into()
     }
 }
 
-/// How it stands with a resource. Becomes three conditions.
+/// The outcome of a reconciliation, from which the three conditions are derived.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It is as asked.
+    /// The actual state matches the spec.
     Ready {
-        /// What there is, in a sentence.
+        /// One-sentence summary of the current state.
         message: String,
     },
-    /// It is not yet as asked, and will be without a person's help.
+    /// The actual state does not match the spec yet, but will converge without intervention.
     Reconciling {
-        /// Why it is not.
+        /// Cause of the difference.
         reason: Reason,
-        /// What is being done or waited for.
+        /// Describes the action in progress or the event being awaited.
         message: String,
     },
-    /// It will not be as asked until somebody changes something.
+    /// The actual state will not match the spec without manual intervention.
     Stalled {
-        /// Why.
+        /// Cause of the stall.
         reason: Reason,
-        /// What is wrong and what to change.
+        /// Describes the problem and its remedy.
         message: String,
     },
 }
 
 impl Verdict {
-    /// Something that was not foreseen and may pass.
+    /// Creates the outcome for an unexpected, possibly transient error.
     pub fn error(error: &impl std::fmt::Display) -> Verdict {
         Verdict::Reconciling {
             reason: Reason::Error,
@@ -130,7 +131,7 @@ impl Verdict {
         }
     }
 
-    /// The reason that stands in `Ready`.
+    /// Returns the reason of the `Ready` condition.
     pub fn reason(&self) -> Reason {
         match self {
             Verdict::Ready { .. } => Reason::Ready,
@@ -138,7 +139,7 @@ impl Verdict {
         }
     }
 
-    /// The message that stands in `Ready`.
+    /// Returns the message of the `Ready` condition.
     pub fn message(&self) -> &str {
         match self {
             Verdict::Ready { message }
@@ -148,8 +149,8 @@ impl Verdict {
     }
 }
 
-/// Sets the three conditions. A condition whose status stays keeps its transition time, so that a
-/// status that says nothing new is equal to the old one and need not be written.
+/// Sets the three conditions. A condition whose status is unchanged keeps its transition time, so
+/// an unchanged resource status equals the old one and need not be written.
 pub fn set_conditions(
     conditions: &mut Vec<Condition>,
     verdict: &Verdict,
@@ -186,12 +187,12 @@ pub fn set_conditions(
     }
 }
 
-/// The condition of a type.
+/// Returns the condition of the given type.
 pub fn condition<'a>(conditions: &'a [Condition], kind: &str) -> Option<&'a Condition> {
     conditions.iter().find(|condition| condition.type_ == kind)
 }
 
-/// The reason that stands in `Ready`.
+/// Returns the reason of the `Ready` condition.
 pub fn ready_reason(conditions: &[Condition]) -> Option<&str> {
     condition(conditions, READY).map(|ready| ready.reason.as_str())
 }

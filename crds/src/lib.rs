@@ -1,8 +1,9 @@
-//! The resources that people declare: [`Cluster`] and [`Topic`] in `headwater.dev/v1alpha1`.
+//! The custom resources [`Cluster`] and [`Topic`] in `headwater.dev/v1alpha1`.
 //!
-//! Types, their schema and the words of their status; no client and no logic of the reconcilers.
-//! The YAML beside `src` is made from these types by `cargo xtask codegen` and holds every rule
-//! that needs nothing but the resource itself, so that most mistakes are refused at `kubectl apply`.
+//! This crate holds their types, schemas and status conditions, but no client or reconciler logic.
+//! `cargo xtask codegen` generates the YAML next to `src` from these types. The YAML includes every
+//! validation rule that depends only on the resource itself, so most mistakes are rejected at
+//! `kubectl apply`.
 
 mod cluster;
 mod conditions;
@@ -36,7 +37,7 @@ pub use topic::{
 
 use kube::CustomResourceExt as _;
 
-/// The definitions as YAML, by file name: what `kubectl apply -f crds/` reads.
+/// Returns the file name and YAML of each CRD, as read by `kubectl apply -f crds/`.
 pub fn definitions() -> [(&'static str, String); 2] {
     let yaml = |definition| {
         let text = serde_yaml::to_string(&definition).expect("a definition is plain data");

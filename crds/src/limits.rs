@@ -1,15 +1,16 @@
-//! Bounds of the schema. The broker has its own; these keep the API server's rule evaluation cheap
-//! and objects small.
+//! Limits in the schema. They keep objects small and rule evaluation in the API server cheap. The
+//! broker has its own limits.
 
-/// Brokers of one Cluster. The operator asks each of them at every reconciliation.
+/// Maximum number of brokers in a Cluster. The operator queries each of them on every
+/// reconciliation.
 pub const BROKERS_MAX: usize = 100;
-/// Partitions of one topic: the broker's own bound (`TOPIC_PARTITIONS_MAX`).
+/// Maximum number of partitions of a topic, equal to the broker's `TOPIC_PARTITIONS_MAX`.
 pub(crate) const PARTITIONS_MAX: i32 = 10_000;
-/// Settings in a `config` map; the broker has about forty.
+/// Maximum number of entries in a `config` map. The broker has about forty settings.
 pub(crate) const CONFIG_KEYS_MAX: usize = 64;
-/// Namespaces named in `topicNamespaces`; whoever needs more writes `*`.
+/// Maximum number of entries in `topicNamespaces`. Use `*` to allow more namespaces.
 pub(crate) const TOPIC_NAMESPACES_MAX: usize = 256;
-/// Peers in `clientsFrom`; one peer selects any number of pods.
+/// Maximum number of peers in `clientsFrom`. One peer can select any number of pods.
 pub(crate) const CLIENTS_FROM_MAX: usize = 32;
-/// Characters of a tier's prefix: the broker's own bound in `tier.url`.
+/// Maximum length of a tier's prefix, equal to the broker's limit for `tier.url`.
 pub(crate) const PREFIX_CHARS_MAX: usize = 200;

@@ -4,18 +4,18 @@
 pub const GROUP: &str = "headwater.dev";
 /// The API version.
 pub const VERSION: &str = "v1alpha1";
-/// Who owns the fields that the operator applies.
+/// The operator's field manager name for server-side apply.
 pub const FIELD_MANAGER: &str = "headwater-operator";
-/// Holds a Cluster with deletion policy `Delete` until its claims are gone.
+/// Finalizer that keeps a Cluster with deletion policy `Delete` until its claims are deleted.
 pub const CLUSTER_FINALIZER: &str = "headwater.dev/cluster";
-/// Holds a Topic with deletion policy `Delete` until its records are gone.
+/// Finalizer that keeps a Topic with deletion policy `Delete` until its records are deleted.
 pub const TOPIC_FINALIZER: &str = "headwater.dev/topic";
 
-/// Selects the Leases by which operators elect the one that acts, whatever they are called.
+/// Label selector for the operators' leader election Leases, regardless of their names.
 pub const LEASE_SELECTOR: &str = "app.kubernetes.io/managed-by=headwater-operator";
 
-/// The Secret of a cluster: keys `secret`, `clusterId` and `formed`. Nothing owns it, so that a
-/// Cluster that is applied again opens the data it had.
+/// Returns the name of a cluster's Secret, which has the keys `secret`, `clusterId` and `formed`.
+/// The Secret has no owner, so a recreated Cluster reopens its previous data.
 pub fn internal_secret_name(cluster: &str) -> String {
     format!("{cluster}-internal")
 }

@@ -1,4 +1,4 @@
-//! Amounts of CPU, memory and disk as Kubernetes writes them.
+//! Kubernetes resource quantities for CPU, memory and storage.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -13,8 +13,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 pub struct Quantity(pub String);
 
 impl Quantity {
-    /// The amount, in the unit of the resource: bytes, or cores. Nothing if it is no quantity as the
-    /// schema allows it. Exact for every size that a disk has.
+    /// Returns the amount in the resource's base unit, bytes or cores, or `None` if the text is not
+    /// a quantity that the schema allows. Exact for any realistic disk size.
     pub fn amount(&self) -> Option<f64> {
         headwater_settings::quantity(&self.0)
     }
@@ -26,7 +26,7 @@ impl fmt::Display for Quantity {
     }
 }
 
-/// Text that may be written as a plain number.
+/// Deserializes a string or an integer as a string.
 fn number_or_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
@@ -55,7 +55,8 @@ impl JsonSchema for Quantity {
         true
     }
 
-    /// The API server's own pattern for quantities, signs left out: there is no negative disk.
+    /// Uses the API server's pattern for quantities, without the sign, because sizes cannot be
+    /// negative.
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
             "x-kubernetes-int-or-string": true,
@@ -65,7 +66,7 @@ impl JsonSchema for Quantity {
     }
 }
 
-/// A value as in the broker's configuration. A number may be written without quotes.
+/// A value in the syntax of the broker configuration. Numbers may be unquoted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct ConfigText(pub String);

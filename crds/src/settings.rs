@@ -1,4 +1,4 @@
-//! Values that the settings of a topic have, as people write them.
+//! Value types for topic settings in resource specs.
 
 use headwater_settings::{Setting, TOPIC_SETTINGS};
 use schemars::JsonSchema;
@@ -7,31 +7,31 @@ use serde_json::Value;
 
 use crate::quantity::ConfigText;
 
-/// What becomes of the data when the resource is deleted.
+/// Determines whether the data is deleted with the resource.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum DeletionPolicy {
-    /// The data stays. Applying the same resource again finds it.
+    /// The data is kept. Applying the same resource again adopts it.
     #[default]
     Retain,
-    /// The data is deleted with the resource, for good.
+    /// The data is permanently deleted with the resource.
     Delete,
 }
 
-/// When a batch counts as stored.
+/// Determines when a batch is considered stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Durability {
-    /// On the medium of every in-sync replica.
+    /// Synced to disk on every in-sync replica.
     Fsync,
     /// In the page cache of every in-sync replica.
     Replicated,
 }
 
-/// How the broker compresses batches that it builds itself.
+/// Compression codec for batches that the broker builds itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Compression {
-    /// Not at all.
+    /// No compression.
     None,
     /// gzip.
     Gzip,
@@ -43,52 +43,55 @@ pub enum Compression {
     Zstd,
 }
 
-/// What a schema lets through as a size: all that `headwater_settings::size` reads, and few words more.
+/// Schema pattern for sizes. It matches everything that `headwater_settings::size` parses, and
+/// little else.
 pub(crate) const SIZE: &str = r"^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$";
 const SIZE_OR_UNLIMITED: &str =
     r"^([0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?|forever|unlimited|unbounded|-1)$";
-/// The same for times.
+/// Schema pattern for durations, analogous to `SIZE`.
 const TIME_OR_FOREVER: &str =
     r"^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$";
-/// Characters of a size or a time.
+/// Maximum length of a size or duration string.
 pub(crate) const AMOUNT_MAX: usize = 24;
 
-/// How long records are kept. Both bounds count where both are given.
+/// Retention limits for records. If both are set, both apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Retention {
-    /// Delete records this long after they were appended: numbers with `ms`, `s`, `m`, `h`, `d` or
-    /// `w` such as `7d` or `1h30m`, or `forever`. Unset: the cluster's default.
+    /// Time after which appended records are deleted: a duration with the units `ms`, `s`, `m`,
+    /// `h`, `d` or `w`, such as `7d` or `1h30m`, or `forever`. If unset, the cluster default
+    /// applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = AMOUNT_MAX), regex(pattern = TIME_OR_FOREVER))]
     pub time: Option<String>,
-    /// Delete the oldest segments while a partition is larger than this: bytes, or a number with a
-    /// unit such as `50Gi` or `50G`, or `unlimited`. Unset: the cluster's default.
+    /// Partition size above which the oldest segments are deleted: a number of bytes, a quantity
+    /// such as `50Gi` or `50G`, or `unlimited`. If unset, the cluster default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("maxLength" = AMOUNT_MAX, "pattern" = SIZE_OR_UNLIMITED))]
     pub size: Option<ConfigText>,
 }
 
-/// How long copies of what is in the tier stay on the brokers' disks. Both bounds count where both
-/// are given. What is not in the tier yet stays in any case.
+/// Retention limits for local copies of segments that are in the tier. If both are set, both apply.
+/// Segments that have not been uploaded yet are always kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LocalRetention {
-    /// Drop copies this long after the records were appended: as in `retention`, such as `12h`, or
-    /// `0s` for as soon as they are in the tier, or `forever` for as long as the records. Unset: the
-    /// cluster's default.
+    /// Time after the append at which local copies are deleted, in the same format as in
+    /// `retention`, such as `12h`. `0s` deletes them as soon as they are uploaded, and `forever`
+    /// keeps them as long as the records are retained. If unset, the cluster default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = AMOUNT_MAX), regex(pattern = TIME_OR_FOREVER))]
     pub time: Option<String>,
-    /// Drop the oldest copies while a partition takes more than this on a broker's disk: as in
-    /// `retention`, such as `5Gi`, or `0` for as soon as they are in the tier, or `unlimited`.
-    /// Unset: the cluster's default.
+    /// Size of a partition on a broker's disk above which the oldest local copies are deleted, in
+    /// the same format as in `retention`, such as `5Gi` or `unlimited`. `0` deletes them as soon as
+    /// they are uploaded. If unset, the cluster default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("maxLength" = AMOUNT_MAX, "pattern" = SIZE_OR_UNLIMITED))]
     pub size: Option<ConfigText>,
 }
 
-/// The settings of a topic that the `spec` of a Topic or `topicDefaults` of a Cluster give, as they are written there.
+/// Returns the topic settings specified in a Topic's `spec` or a Cluster's `topicDefaults`, with
+/// their unparsed values.
 pub fn given_settings(spec: &impl Serialize) -> Vec<(&'static Setting, String)> {
     let spec = serde_json::to_value(spec).expect("a resource is plain data");
     let text = |setting: &'static Setting| {

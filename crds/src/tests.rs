@@ -1,10 +1,10 @@
-//! The committed YAML, and what every definition must be.
+//! Tests of the CRD schemas and of status conditions.
 
 use serde_json::Value;
 
 use super::*;
 
-/// Every property of a schema, with its path.
+/// Collects every property of a schema, with its path.
 fn properties<'a>(schema: &'a Value, path: &str, found: &mut Vec<(String, &'a Value)>) {
     if let Some(fields) = schema.get("properties").and_then(Value::as_object) {
         for (name, field) in fields {
@@ -134,7 +134,7 @@ fn a_status_that_says_nothing_new_is_equal_to_the_old_one() {
         (of(STALLED).status.as_str(), of(STALLED).reason.as_str()),
         ("True", "Refused")
     );
-    // It was false before and is still: its time stays.
+    // The status is still false, so the transition time is unchanged.
     assert_eq!(of(RECONCILING).last_transition_time, time(1));
     assert_eq!(second.len(), 3);
 }

@@ -1,4 +1,4 @@
-//! Where sealed segments of a cluster go.
+//! Tiered storage settings of a cluster.
 
 #![allow(
     unreachable_pub,
@@ -13,61 +13,65 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::PREFIX_CHARS_MAX;
 
-/// A bucket of an object storage. Nothing in it is ever deleted with the Cluster.
+/// An object storage bucket. Its contents are never deleted with the Cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
     validation = Rule::new("self.backend != 's3' || has(self.region) || has(self.endpoint)").message("spec.tier.region is required for backend s3 without endpoint, such as eu-central-1"),
-    validation = Rule::new("self.backend == 's3' || !has(self.region)").message("spec.tier.region is for backend s3 only; take it out"),
-    validation = Rule::new("self.backend == 'azblob' || !has(self.account)").message("spec.tier.account is for backend azblob only; take it out"),
-    validation = Rule::new("self.backend != 'azblob' || has(self.account) || has(self.credentialsSecret)").message("spec.tier.account is required for backend azblob without credentialsSecret: nothing else says whose container it is")
+    validation = Rule::new("self.backend == 's3' || !has(self.region)").message("spec.tier.region is for backend s3 only; remove it"),
+    validation = Rule::new("self.backend == 'azblob' || !has(self.account)").message("spec.tier.account is for backend azblob only; remove it"),
+    validation = Rule::new("self.backend != 'azblob' || has(self.account) || has(self.credentialsSecret)").message("spec.tier.account is required for backend azblob without credentialsSecret: the \
+         storage account cannot be determined otherwise")
 )]
 pub struct TierSpec {
-    /// Which protocol the object storage speaks: `s3` (also MinIO, Ceph, R2 and others), `gcs` or
-    /// `azblob`.
+    /// Object storage protocol: `s3` (including MinIO, Ceph, R2 and others), `gcs` or `azblob`.
     pub backend: TierBackend,
-    /// The bucket; with `azblob`, the container. It must exist.
+    /// Name of the bucket, or of the container for `azblob`. It must already exist.
     #[schemars(
         length(min = 3, max = 222),
         regex(pattern = r"^[a-z0-9][a-z0-9._-]*[a-z0-9]$")
     )]
     pub bucket: String,
-    /// What all keys begin with, such as `headwater/prod`, without a slash at either end. Several
-    /// clusters may share one: each has its own keys below it. Unset: none.
+    /// Prefix of all object keys, such as `headwater/prod`, without a leading or trailing slash.
+    /// Several clusters may share a prefix, because each uses its own keys under it. Defaults to no
+    /// prefix.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(
         length(min = 1, max = PREFIX_CHARS_MAX),
         regex(pattern = r"^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$")
     )]
-    #[x_kube(validation = Rule::new("!self.split('/').exists(name, name in ['.', '..'])").message("spec.tier.prefix cannot have `.` or `..` between its slashes: object storages have no folders to go up to"))]
+    #[x_kube(validation = Rule::new("!self.split('/').exists(name, name in ['.', '..'])").message("spec.tier.prefix cannot have `.` or `..` between its slashes: object stores do not \
+         resolve relative paths"))]
     pub prefix: Option<String>,
-    /// The storage's address, such as `https://minio.example.com:9000`. Unset: the cloud's own.
+    /// URL of the object store, such as `https://minio.example.com:9000`. Defaults to the cloud
+    /// provider's endpoint.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(
         length(min = 8, max = 512),
         regex(pattern = r"^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*/?$")
     )]
     pub endpoint: Option<String>,
-    /// The bucket's region, such as `eu-central-1`. With `s3` only, and required there unless
-    /// `endpoint` is set: other servers than Amazon's mostly take any.
+    /// Region of the bucket, such as `eu-central-1`. Valid only for `s3`, where it is required
+    /// unless `endpoint` is set. Most servers other than Amazon S3 accept any region.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64), regex(pattern = r"^[A-Za-z0-9-]+$"))]
     pub region: Option<String>,
-    /// The storage account, with `azblob` only. Unset: key `account_name` of the Secret.
+    /// Storage account name. Valid only for `azblob`. Defaults to the key `account_name` of the
+    /// credentials Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 3, max = 24), regex(pattern = r"^[a-z0-9]+$"))]
     pub account: Option<String>,
-    /// A Secret with the credentials. Unset: what the cloud gives the pod, such as the role of its
-    /// ServiceAccount or its node.
+    /// Secret that holds the credentials. If unset, the pod's cloud identity is used, such as the
+    /// role of its ServiceAccount or node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credentials_secret: Option<CredentialsSecret>,
 }
 
-/// Which protocol an object storage speaks.
+/// Object storage protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum TierBackend {
-    /// Amazon S3, and what is compatible with it.
+    /// Amazon S3 and compatible stores.
     S3,
     /// Google Cloud Storage.
     Gcs,
@@ -75,13 +79,14 @@ pub enum TierBackend {
     Azblob,
 }
 
-/// Names a Secret in the namespace of the Cluster.
+/// Reference to a Secret in the Cluster's namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CredentialsSecret {
-    /// Name of the Secret, in the namespace of the Cluster. Its keys, by backend: `s3` has
-    /// `access_key_id`, `secret_access_key` and perhaps `session_token`; `gcs` has
-    /// `credential.json`; `azblob` has `account_key`, and `account_name` unless `account` is set.
+    /// Name of the Secret in the Cluster's namespace. Its keys depend on the backend:
+    /// `access_key_id`, `secret_access_key` and optionally `session_token` for `s3`;
+    /// `credential.json` for `gcs`; `account_key` and, unless `account` is set, `account_name` for
+    /// `azblob`.
     #[schemars(
         length(min = 1, max = 253),
         regex(pattern = r"^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$")
@@ -100,14 +105,14 @@ impl fmt::Display for TierBackend {
 }
 
 impl TierSpec {
-    /// The broker's `tier.url`. Holds nothing secret.
+    /// Returns the broker's `tier.url`, which contains no credentials.
     pub fn url(&self) -> String {
         let mut url = format!("{}://{}", self.backend, self.bucket);
         if let Some(prefix) = &self.prefix {
             url.push('/');
             url.push_str(prefix);
         }
-        // The schema allows no character in them that would have to be escaped in a query.
+        // The schema allows no characters in these values that need escaping in a query string.
         let options = [
             ("region", &self.region),
             ("endpoint", &self.endpoint),
@@ -123,15 +128,15 @@ impl TierSpec {
         url
     }
 
-    /// Whether brokers with this tier find the objects in `bucket`, which is as [`bucket_of`] gives it.
-    /// One without an account has that of the Secret.
+    /// Returns whether this tier refers to `bucket`, given in the format of [`bucket_of`]. A
+    /// `bucket` without an account uses the one in the Secret.
     pub fn leads_to(&self, bucket: &str) -> bool {
         let own = bucket_of(&self.url());
         let without_account = own.split('?').next();
         own == bucket || without_account == Some(bucket)
     }
 
-    /// Keys that the Secret with the credentials must have.
+    /// Returns the keys that the credentials Secret must contain.
     pub fn secret_keys(&self) -> &'static [&'static str] {
         match (self.backend, &self.account) {
             (TierBackend::S3, _) => &["access_key_id", "secret_access_key"],
@@ -142,7 +147,7 @@ impl TierSpec {
     }
 }
 
-/// The bucket, prefix and account of a broker's `tier.url`, without the way there: region and endpoint.
+/// Returns the bucket, prefix and account of a broker's `tier.url`, omitting region and endpoint.
 pub fn bucket_of(url: &str) -> String {
     let (bucket, options) = url.split_once('?').unwrap_or((url, ""));
     let mut options = options.split('&');

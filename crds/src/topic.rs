@@ -1,4 +1,4 @@
-//! A partitioned log, declared.
+//! The `Topic` resource.
 
 #![allow(
     unreachable_pub,
@@ -6,7 +6,7 @@
 )]
 #![allow(
     clippy::duplicated_attributes,
-    reason = "columns are alike in their parts"
+    reason = "printer columns share attribute values"
 )]
 
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ use crate::settings::{
     AMOUNT_MAX, Compression, DeletionPolicy, Durability, LocalRetention, Retention, SIZE,
 };
 
-/// What a topic shall be.
+/// The desired state of a topic.
 #[derive(CustomResource, KubeSchema, Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[kube(
     group = "headwater.dev",
@@ -34,10 +34,13 @@ use crate::settings::{
     shortname = "hwt",
     category = "headwater",
     selectable = ".spec.clusterRef.name",
-    doc = "A topic of a Headwater cluster: a named log in partitions. Its name in the cluster is namespace/name. Deleting the resource keeps the records unless spec.deletionPolicy is Delete.",
+    doc = "A topic in a Headwater cluster: a named, partitioned log. Its name in the cluster is \
+         namespace/name. Deleting the resource keeps the records unless spec.deletionPolicy is \
+         Delete.",
     validation = Rule::new("!has(oldSelf.status) || !has(oldSelf.status.topicId) || self.spec.clusterRef == oldSelf.spec.clusterRef").message("spec.clusterRef cannot be changed once the topic exists: records do not move between clusters; declare a new Topic instead").field_path(".spec.clusterRef"),
     validation = Rule::new("!has(oldSelf.status) || !has(oldSelf.status.topicId) || (has(self.spec.topicName) ? self.spec.topicName : self.metadata.name) == (has(oldSelf.spec.topicName) ? oldSelf.spec.topicName : oldSelf.metadata.name)").message("spec.topicName cannot be changed once the topic exists: a topic cannot be renamed; declare a new Topic instead").field_path(".spec.topicName"),
-    validation = Rule::new("!has(oldSelf.status) || !has(oldSelf.status.partitions) || self.spec.partitions >= oldSelf.status.partitions || self.spec.partitions >= oldSelf.spec.partitions").message("spec.partitions cannot be less than status.partitions, and is 1 if it is not set: a partition that went away would take its records with it").field_path(".spec.partitions"),
+    validation = Rule::new("!has(oldSelf.status) || !has(oldSelf.status.partitions) || self.spec.partitions >= oldSelf.status.partitions || self.spec.partitions >= oldSelf.spec.partitions").message("spec.partitions cannot be less than status.partitions, and is 1 if it is not set: \
+         removing a partition would delete its records").field_path(".spec.partitions"),
     printcolumn(
         name = "Cluster",
         type_ = "string",
@@ -97,76 +100,81 @@ use crate::settings::{
     validation = Rule::new("!has(self.replicationFactor) || !has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor").message("spec.minInSyncReplicas cannot exceed spec.replicationFactor: no batch could be stored")
 )]
 pub struct TopicSpec {
-    /// The Cluster that holds the topic. Cannot be changed once the topic exists.
+    /// The Cluster that hosts the topic. Cannot be changed once the topic exists.
     pub cluster_ref: ClusterRef,
 
-    /// Name of the topic in the cluster, within this resource's namespace: letters, digits, `.`,
-    /// `_` and `-`. Unset: the resource's name. Cannot be changed once the topic
-    /// exists. Names that begin with `__headwater` are the cluster's own.
+    /// Name of the topic in the cluster, scoped to this resource's namespace. May contain letters,
+    /// digits, `.`, `_` and `-`. Defaults to the resource's name. Cannot be changed once the topic
+    /// exists. Names that start with `__headwater` are reserved.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 249), regex(pattern = r"^[a-zA-Z0-9._-]+$"))]
-    #[x_kube(validation = Rule::new("!self.startsWith('__headwater') && self != '.' && self != '..'").message("spec.topicName cannot be `.` or `..` or begin with `__headwater`: those names are the cluster's own"))]
+    #[x_kube(validation = Rule::new("!self.startsWith('__headwater') && self != '.' && self != '..'").message("spec.topicName cannot be `.` or `..` or begin with `__headwater`: those names are \
+         reserved"))]
     pub topic_name: Option<String>,
 
-    /// How many partitions. Once the topic exists it can be raised, never lowered. Raising it sends
-    /// keys to other partitions from then on.
+    /// Number of partitions. Once the topic exists, it can be increased but not decreased.
+    /// Increasing it changes the mapping of keys to partitions for new records.
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = PARTITIONS_MAX))]
     pub partitions: i32,
 
-    /// How many brokers hold each partition. Can be changed on a live topic, see `status.plan`.
-    /// Unset: a new topic gets 3, or one for each broker of a smaller cluster, and keeps that number.
+    /// Number of replicas of each partition. Can be changed on a live topic; see `status.plan`. If
+    /// unset, a new topic gets 3 replicas, or one per broker in a smaller cluster, and keeps that
+    /// number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 15))]
     pub replication_factor: Option<i32>,
 
-    /// Refuse writes that ask for all acknowledgements while fewer replicas than this are in sync.
-    /// Unset: the cluster's rule, shown in `status.effective`.
+    /// Minimum number of in-sync replicas required to accept writes with `acks=all`. If unset, the
+    /// cluster default applies; see `status.effective`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 15))]
     pub min_in_sync_replicas: Option<i32>,
 
-    /// How long records are kept. Changed without a restart.
+    /// Retention limits for records. Changes take effect without a restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retention: Option<Retention>,
 
-    /// Whether sealed segments are uploaded to the Cluster's tier. Turning it off uploads nothing
-    /// more; what is in the tier stays there and stays readable until retention takes it. Without
-    /// effect in a Cluster without `spec.tier`. Unset: the cluster's default. Changed without a
-    /// restart.
+    /// Whether sealed segments are uploaded to the Cluster's tier. Disabling it stops further
+    /// uploads; data already in the tier remains readable until retention deletes it. Has no effect
+    /// unless the Cluster sets `spec.tier`. If unset, the cluster default applies. Changes take
+    /// effect without a restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiering: Option<bool>,
 
-    /// How long copies of what is in the tier stay on the brokers' disks; after that they are read
-    /// from the tier. Copies that are gone do not come back. Changed without a restart.
+    /// Retention limits for local copies of segments that are in the tier. Once a local copy is
+    /// deleted, its records are read from the tier, and the copy is not restored. Changes take
+    /// effect without a restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub local_retention: Option<LocalRetention>,
 
-    /// When a batch counts as stored: `fsync`, on the medium of every in-sync replica, or
-    /// `replicated`, in the page cache of each. Unset: the cluster's default.
+    /// Determines when a batch is considered stored: `fsync` when every in-sync replica has synced
+    /// it to disk, or `replicated` when each has it in its page cache. If unset, the cluster
+    /// default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub durability: Option<Durability>,
 
-    /// How the broker compresses the batches that it builds itself; batches of clients stay as they
-    /// are. Unset: the cluster's default.
+    /// Compression codec for batches that the broker builds itself. Batches built by clients are
+    /// stored unchanged. If unset, the cluster default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub compression: Option<Compression>,
 
-    /// The largest batch that is accepted, as stored, such as `1Mi`; from 1Ki to 16Mi. Unset: the
-    /// cluster's default.
+    /// Maximum size of a batch as stored, such as `1Mi`. Must be between 1Ki and 16Mi. If unset,
+    /// the cluster default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("maxLength" = AMOUNT_MAX, "pattern" = SIZE))]
     pub max_message_bytes: Option<ConfigText>,
 
-    /// The rest of a topic's settings: `segment_bytes`, `segment_time`, `timestamp_ahead_max` and
-    /// `cleanup_policy`, with values as in the broker's configuration, such as `64MiB` and `1d`.
+    /// Additional topic settings: `segment_bytes`, `segment_time`, `timestamp_ahead_max` and
+    /// `cleanup_policy`. Values use the syntax of the broker configuration, such as `64MiB` and
+    /// `1d`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX))]
     #[x_kube(validation = Rule::new("self.all(k, k in ['segment_bytes', 'segment_time', 'timestamp_ahead_max', 'cleanup_policy'])").message("spec.config knows segment_bytes, segment_time, timestamp_ahead_max and cleanup_policy; everything else has a field of its own in spec"))]
     pub config: BTreeMap<String, ConfigText>,
 
-    /// What becomes of the records when this resource is deleted: `Retain` keeps them, and applying
-    /// the resource again finds them; `Delete` deletes the topic, for good.
+    /// Determines whether the records are deleted with this resource. `Retain` keeps the topic, and
+    /// applying the resource again adopts it. `Delete` deletes the topic permanently.
     #[serde(default)]
     pub deletion_policy: DeletionPolicy,
 }
@@ -176,26 +184,26 @@ fn one() -> i32 {
 }
 
 impl Topic {
-    /// Whether the resource has had a topic: from then on it stays that one's.
+    /// Returns whether the resource has been bound to a topic. The binding is permanent.
     pub fn is_applied(&self) -> bool {
         let status = self.status.as_ref();
         status.is_some_and(|status| status.topic_id.is_some())
     }
 
-    /// Namespace and name of the topic in the cluster.
+    /// Returns the namespace and name of the topic in the cluster.
     pub fn names(&self) -> (&str, &str) {
         let namespace = self.metadata.namespace.as_deref().unwrap_or_default();
         let own = self.metadata.name.as_deref().unwrap_or_default();
         (namespace, self.spec.topic_name.as_deref().unwrap_or(own))
     }
 
-    /// The topic's name in the cluster, `namespace/name`.
+    /// Returns the topic's name in the cluster, as `namespace/name`.
     pub fn full_name(&self) -> String {
         let (namespace, name) = self.names();
         format!("{namespace}/{name}")
     }
 
-    /// Namespace and name of the Cluster that it refers to.
+    /// Returns the namespace and name of the referenced Cluster.
     pub fn cluster(&self) -> (&str, &str) {
         let own = self.metadata.namespace.as_deref().unwrap_or_default();
         let reference = &self.spec.cluster_ref;
@@ -206,113 +214,112 @@ impl Topic {
     }
 }
 
-/// Names a Cluster.
+/// Reference to a Cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterRef {
     /// Name of the Cluster.
     #[schemars(length(min = 1, max = 63))]
     pub name: String,
-    /// Namespace of the Cluster. Unset: that of this resource. The Cluster must allow it by
-    /// `spec.topicNamespaces`.
+    /// Namespace of the Cluster. Defaults to this resource's namespace. The Cluster must allow this
+    /// resource's namespace in `spec.topicNamespaces`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub namespace: Option<String>,
 }
 
-/// What the topic is. Holds nothing that moves with traffic.
+/// The most recently observed state of a topic. It has no fields that change with traffic.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TopicStatus {
-    /// The generation of the spec that this status is about.
+    /// The generation of the spec that this status reflects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
-    /// Ready, Reconciling and Stalled.
+    /// The Ready, Reconciling and Stalled conditions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
-    /// The topic's name in the cluster, `namespace/name`.
+    /// Name of the topic in the cluster, as `namespace/name`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topic_name: Option<String>,
-    /// The topic's UUID. A topic that is deleted and made again has another.
+    /// UUID of the topic. It changes if the topic is deleted and recreated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topic_id: Option<String>,
-    /// How many partitions there are.
+    /// Current number of partitions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub partitions: Option<i32>,
-    /// How many of them have a leader and all replicas in sync.
+    /// Number of partitions that have a leader and all replicas in sync.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_sync_partitions: Option<i32>,
     /// The first 16 partitions that are not in sync.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problem_partitions: Vec<ProblemPartition>,
-    /// Broker ids of the leaders in the order of the partitions, up to 64 partitions.
+    /// Broker ID of each partition's leader, in partition order, for up to 64 partitions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub leaders: Vec<i32>,
-    /// The settings in force, defaults included.
+    /// The effective settings, including defaults.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective: Option<EffectiveTopic>,
-    /// A change of the replication factor that is under way or recommended. It is written before
-    /// any data moves, and removed when all replicas are in sync.
+    /// A replication factor change that is in progress or recommended. It is set before any data
+    /// moves, and removed once all replicas are in sync.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub plan: Option<ReplicationPlan>,
 }
 
-/// What a change of the replication factor costs. The figures are those of the time of planning.
+/// Estimated cost of a replication factor change, as of the time it was planned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ReplicationPlan {
-    /// The replication factor before.
+    /// Replication factor before the change.
     pub from: i32,
-    /// The replication factor afterwards.
+    /// Replication factor after the change.
     pub to: i32,
-    /// Whether `spec.replicationFactor` asks for it. Otherwise it is a recommendation.
+    /// True if `spec.replicationFactor` requests the change, false if it is only a recommendation.
     pub requested: bool,
     /// Bytes to copy between brokers. Segments that are only in the tier are not copied.
     pub bytes: i64,
-    /// Estimated minutes of copying, at an assumed 50 MiB a second.
+    /// Estimated copy time in minutes, assuming 50 MiB per second.
     pub minutes: i64,
-    /// What can go wrong during or after the change.
+    /// Description of the risks during and after the change.
     pub risk: String,
 }
 
-/// A partition that is not as it should be.
+/// An unhealthy partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ProblemPartition {
-    /// Its number.
+    /// Index of the partition.
     pub partition: i32,
-    /// What is wrong with it.
+    /// Description of the problem.
     pub problem: String,
 }
 
-/// Settings in force. Times and sizes are written as in the spec.
+/// The effective settings of a topic. Durations and sizes use the same format as the spec.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EffectiveTopic {
-    /// How many brokers hold each partition.
+    /// Number of replicas of each partition.
     pub replication_factor: i32,
-    /// Fewer in-sync replicas than this, and writes are refused.
+    /// Minimum number of in-sync replicas required to accept writes.
     pub min_in_sync_replicas: i32,
-    /// Records are deleted this long after they were appended.
+    /// Time after which appended records are deleted.
     pub retention_time: String,
-    /// The oldest segments are deleted while a partition is larger than this.
+    /// Partition size above which the oldest segments are deleted.
     pub retention_size: String,
-    /// When a batch counts as stored.
+    /// Determines when a batch is considered stored.
     pub durability: String,
-    /// How the broker compresses the batches that it builds itself.
+    /// Compression codec for batches that the broker builds itself.
     pub compression: String,
-    /// The largest batch that is accepted.
+    /// Maximum size of a batch.
     pub max_message_bytes: String,
     /// Whether sealed segments are uploaded, if the Cluster has a tier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tiering: Option<bool>,
-    /// Copies of what is in the tier leave the brokers' disks this long after the records were
-    /// appended.
+    /// Time after the append at which local copies of tiered segments are deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub local_retention_time: Option<String>,
-    /// The oldest copies of what is in the tier leave a broker's disk while a partition takes more
-    /// than this there.
+    /// Size of a partition on a broker's disk above which the oldest local copies of tiered
+    /// segments are deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub local_retention_size: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! A cluster of Apache Kafka, as the reference.
+//! An Apache Kafka cluster, used as the reference implementation.
 
 use std::fs::File;
 use std::process::{Command, Stdio};
@@ -11,7 +11,8 @@ use crate::{Process, free_port, kafka_clients};
 const START_TIMEOUT: Duration = Duration::from_secs(300);
 const CLUSTER_ID: &str = "aGVhZHdhdGVyLXByb29mcw";
 
-/// Nodes that are brokers and controllers, with the ids 1, 2, … and the racks `zone-1`, `zone-2`, …. Killed when dropped.
+/// Combined broker and controller nodes with ids 1, 2, … and racks `zone-1`, `zone-2`, …. Killed on
+/// drop.
 pub struct ApacheKafka {
     processes: Vec<Process>,
     ports: Vec<u16>,
@@ -19,8 +20,9 @@ pub struct ApacheKafka {
 }
 
 impl ApacheKafka {
-    /// Starts the nodes and waits until they listen. They have `properties`, and otherwise Kafka's defaults, except that
-    /// internal topics have one replica and a group's first rebalance is not delayed.
+    /// Starts the nodes and waits until they listen. They use `properties` on top of Kafka's
+    /// defaults, except that internal topics have one replica and a group's initial rebalance is
+    /// not delayed.
     pub fn start(nodes: usize, jvm_options: &str, properties: &str) -> ApacheKafka {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let free_ports = || (0..nodes).map(|_| free_port()).collect::<Vec<u16>>();

@@ -1,4 +1,4 @@
-//! A real broker process on a folder and ports of its own.
+//! A real broker process with its own data directory and ports.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -12,21 +12,22 @@ use headwater_client::{Client, ClientConfig};
 use crate::process::forget;
 use crate::{Process, Program, free_port};
 
-/// How long a broker may take to serve, or to stop.
+/// Maximum time for a broker to become ready or to stop.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// Where a broker keeps its data and what is set.
 #[derive(Clone, Debug, Default)]
 pub struct BrokerOptions {
-    /// Folder for the data; a temporary one if absent.
+    /// Defaults to a temporary directory.
     pub data_dir: Option<PathBuf>,
-    /// Internal address of a broker whose cluster it joins; it forms one of its own if absent.
+    /// Internal address of a broker whose cluster to join. If `None`, the broker forms a new
+    /// cluster.
     pub join: Option<String>,
     /// Settings, as `key=value`.
     pub settings: Vec<String>,
-    /// Variables of its environment. It has none of those of who runs the tests that may be settings or credentials.
+    /// Environment variables. Variables that may hold settings or credentials are not inherited
+    /// from the test process.
     pub environment: Vec<(String, String)>,
-    /// Processors that it may run on, as `taskset` takes them; all if absent.
+    /// CPU list in `taskset` syntax. Defaults to all CPUs.
     pub cpus: Option<String>,
     /// An earlier build of `headwater-broker`, which runs until [`Broker::upgrade`].
     pub program: Option<PathBuf>,
@@ -39,9 +40,9 @@ pub struct Broker {
     http_port: u16,
     options: BrokerOptions,
     data_dir: PathBuf,
-    /// Log of all processes, and the data unless it is kept elsewhere.
+    /// Holds the log of all runs, and the data unless `data_dir` is set.
     scratch: tempfile::TempDir,
-    /// From the start of the process until it served.
+    /// Time from process start to readiness.
     started_in: Duration,
 }
 
@@ -74,17 +75,16 @@ impl Broker {
         broker
     }
 
-    /// `host:port` of the gRPC listener; the same after a restart.
+    /// Returns the `host:port` of the gRPC listener, which is stable across restarts.
     pub fn endpoint(&self) -> String {
         format!("127.0.0.1:{}", self.client_port)
     }
 
-    /// Process id; another one after a restart.
+    /// Returns the process id, which changes with each restart.
     pub fn pid(&self) -> u32 {
         self.process.pid()
     }
 
-    /// The options that it was started with.
     pub fn options(&self) -> &BrokerOptions {
         &self.options
     }
@@ -96,29 +96,29 @@ impl Broker {
         self.options.settings.push(setting.to_owned());
     }
 
-    /// The options of the next restart.
+    /// Returns the options that the next restart will use.
     pub fn options_mut(&mut self) -> &mut BrokerOptions {
         &mut self.options
     }
 
-    /// Where the data is.
     pub fn data_dir(&self) -> &Path {
         &self.data_dir
     }
 
-    /// How long the present process took from its start until it served.
+    /// Returns the time that the current process took to become ready.
     pub fn started_in(&self) -> Duration {
         self.started_in
     }
 
-    /// A client that tries again quickly.
+    /// Connects a client with a short retry backoff.
     pub async fn client(&self) -> Client {
         let pause = Duration::from_millis(20);
         let config = ClientConfig::new(self.endpoint()).backoff(pause, pause * 5);
         Client::connect(config).await.expect("the broker is ready")
     }
 
-    /// Kills the process as `kill -9` does, and says what it ended with: that signal, unless it had ended before.
+    /// Sends SIGKILL and returns the exit status, which is that signal unless the process had
+    /// already exited.
     pub fn kill(&mut self) -> ExitStatus {
         self.process.kill()
     }
@@ -136,13 +136,13 @@ impl Broker {
         self.wait_ready(start);
     }
 
-    /// Starts the stopped process again, as the program under test.
+    /// Restarts the stopped broker with the build under test.
     pub fn upgrade(&mut self) {
         self.options.program = None;
         self.restart();
     }
 
-    /// Asks the process to stop and waits for its end.
+    /// Stops the process gracefully and waits for it to exit.
     pub fn stop(&mut self) -> ExitStatus {
         let ended = self.process.stop(PATIENCE);
         ended.unwrap_or_else(|| panic!("the broker does not stop:\n{}", self.log()))
@@ -165,12 +165,12 @@ impl Broker {
         kib.parse::<u64>().expect("a number") * 1024
     }
 
-    /// Body of an HTTP GET on the listener for metrics and health, if the answer is 200.
+    /// Sends an HTTP GET to the metrics and health listener. Returns the body if the status is 200.
     pub fn http_get(&self, path: &str) -> Option<String> {
         http_get(self.http_port, path)
     }
 
-    /// What the processes have logged so far.
+    /// Returns the log output of all runs so far.
     pub fn log(&self) -> String {
         std::fs::read_to_string(self.scratch.path().join(LOG)).unwrap_or_default()
     }
@@ -211,7 +211,7 @@ fn spawn(
     let program = options.program.clone();
     let program = program.unwrap_or_else(|| Program::Broker.path());
     let mut command = match &options.cpus {
-        // Becomes the broker: the process id stays.
+        // `taskset` execs the broker, so the process id stays the same.
         Some(cpus) => {
             let mut command = Command::new("taskset");
             command.args(["--cpu-list", cpus]).arg(program);
@@ -236,13 +236,13 @@ fn spawn(
         )
         .stdout(Stdio::null())
         .stderr(log.expect("the log can be written"));
-    // Settings in the environment of who runs the tests must not take part.
+    // Do not inherit settings from the test's environment.
     forget(&mut command, &FORGOTTEN);
     command.envs(options.environment.iter().cloned());
     Process::start(&mut command).expect("the broker can be started")
 }
 
-/// Settings of a broker, and what stores take for credentials.
+/// Prefixes of environment variables that hold broker settings or object store credentials.
 const FORGOTTEN: [&str; 6] = ["HEADWATER_", "AWS_", "AZURE_", "AZBLOB_", "GOOGLE_", "GCE_"];
 
 fn http_get(port: u16, path: &str) -> Option<String> {

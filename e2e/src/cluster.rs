@@ -1,15 +1,15 @@
-//! Several brokers that make one cluster.
+//! A cluster of several broker processes.
 
 use tempfile::TempDir;
 
 use crate::broker::{Broker, BrokerOptions};
 use crate::free_port;
 
-/// The secret that brokers show each other, in hexadecimal digits.
+/// The shared secret with which brokers authenticate to each other, in hex.
 const SECRET: &str = "5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e";
 
-/// Starts a broker with each of these options, the first of which forms the cluster that the others join. The folder has their
-/// secret, which they read when they start again, too.
+/// Starts one broker per set of options. The first forms the cluster and the others join it. The
+/// returned directory holds the shared secret, which brokers also read on restart.
 pub fn start_cluster(brokers: impl IntoIterator<Item = BrokerOptions>) -> (Vec<Broker>, TempDir) {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let secret_file = folder.path().join("secret");

@@ -1,23 +1,24 @@
-//! What was promised, and whether what is read keeps it.
+//! A history of acknowledged writes, and a check of the records read against it.
 
 use std::collections::{BTreeMap, HashMap};
 
 use bytes::Bytes;
 use headwater_client::{Client, ConsumerRecord, Position};
 
-/// Records by what became of them. Values are unique over the whole history.
+/// Produced records by outcome. Values are unique across the whole history.
 #[derive(Debug, Default)]
 pub struct History {
-    /// Acknowledged: value, by partition and offset.
+    /// Acknowledged values by partition and offset.
     acked: BTreeMap<(u32, u64), Bytes>,
-    /// Two values were given the same place, which is wrong whatever is read.
+    /// Offsets that were acknowledged for two values. Each is a violation regardless of what is
+    /// read.
     collisions: Vec<String>,
-    /// Sent, and not known to be stored.
+    /// Number of records sent with an unknown outcome.
     unknown: u64,
 }
 
 impl History {
-    /// The broker said that this record is stored there.
+    /// Records an acknowledged write.
     pub fn acked(&mut self, partition: u32, offset: u64, value: Bytes) {
         if let Some(other) = self.acked.insert((partition, offset), value.clone()) {
             self.collisions.push(format!(
@@ -26,22 +27,20 @@ impl History {
         }
     }
 
-    /// The sender gave up without knowing.
+    /// Records a write with an unknown outcome.
     pub fn unknown(&mut self) {
         self.unknown += 1;
     }
 
-    /// How many were acknowledged.
     pub fn acked_count(&self) -> usize {
         self.acked.len()
     }
 
-    /// How many have an unknown outcome.
     pub fn unknown_count(&self) -> u64 {
         self.unknown
     }
 
-    /// Joins the history of another sender.
+    /// Merges the history of another producer into this one.
     pub fn merge(&mut self, other: History) {
         for ((partition, offset), value) in other.acked {
             self.acked(partition, offset, value);
@@ -50,8 +49,8 @@ impl History {
         self.unknown += other.unknown;
     }
 
-    /// What is wrong with `read`, all records of all partitions in the order they came in: acked
-    /// records that are lost or moved, duplicates, gaps and jumps in the offsets.
+    /// Returns the violations in `read`: lost or moved acknowledged records, duplicates, and offset
+    /// gaps or jumps. `read` must hold all records of all partitions in the order received.
     pub fn faults(&self, read: &[ConsumerRecord]) -> Vec<String> {
         let mut faults = self.collisions.clone();
         let mut next: HashMap<u32, u64> = HashMap::new();
@@ -91,7 +90,7 @@ impl History {
     }
 }
 
-/// All records of a topic from the start up to the present end, in the order they came in.
+/// Reads a topic from the start to its current end, and returns the records in the order received.
 pub async fn read_all(client: &Client, topic: &str) -> Vec<ConsumerRecord> {
     let consumer = client
         .consumer()

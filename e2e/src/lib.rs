@@ -1,8 +1,10 @@
-//! Promises held against real processes: the vocabulary; the promises are in `tests/`, one a file.
+//! Harness for end-to-end tests against real processes. The tests are in `tests/`, one guarantee
+//! per file.
 //!
-//! A test that needs more than the Rust toolchain, or more than a few seconds, is ignored, and its reason says what it
-//! needs. `-- --include-ignored` runs it; a missing tool or variable is then a failure.
-#![allow(clippy::print_stderr, reason = "tests talk to who runs them")]
+//! A test that needs more than the Rust toolchain, or more than a few seconds, is `#[ignore]`d with
+//! a reason that names its requirements. `-- --include-ignored` runs it, and a missing tool or
+//! environment variable is then a failure.
+#![allow(clippy::print_stderr, reason = "tests print diagnostics")]
 
 mod apache_kafka;
 mod broker;
@@ -33,12 +35,14 @@ pub use require::{Tool, kafka_clients, require, require_root, required_path};
 pub use small_disk::SmallDisk;
 pub use versitygw::{Account, BUCKET, Versitygw};
 
-/// Whether tests run at full length, as `cargo xtask prove` asks with `HEADWATER_EXHAUSTIVE`.
+/// Returns whether tests run at full length. `cargo xtask prove` requests this with
+/// `HEADWATER_EXHAUSTIVE`.
 pub fn is_exhaustive() -> bool {
     std::env::var_os("HEADWATER_EXHAUSTIVE").is_some()
 }
 
-/// A seed from `HEADWATER_SEED`, or a new one; printed, so that a failure can be repeated.
+/// Returns the seed from `HEADWATER_SEED`, or a random one. Prints it so that a failure can be
+/// reproduced.
 pub fn seed() -> u64 {
     let given = std::env::var("HEADWATER_SEED").ok();
     let seed = given.map_or_else(rand::random, |text| {

@@ -1,4 +1,4 @@
-//! Producers that keep sending while a broker comes and goes.
+//! Producers that keep sending while brokers stop and restart.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,22 +11,22 @@ use tokio::task::JoinSet;
 
 use crate::History;
 
-/// Records of one sender that wait for their acks: enough to keep several batches on their way.
+/// Maximum number of unacknowledged records per producer. Enough to keep several batches in flight.
 const IN_FLIGHT_MAX: usize = 2_000;
 
-/// Senders in the background.
+/// Background producers.
 pub struct Load {
     senders: JoinSet<History>,
     stop: watch::Sender<bool>,
 }
 
 impl Load {
-    /// Starts `senders` idempotent producers, each of which sends to all partitions in turn.
+    /// Starts `senders` idempotent producers, each sending round-robin to all partitions.
     pub fn start(client: &Client, topic: &str, partitions: u32, senders: usize) -> Load {
         Load::start_gently(client, topic, partitions, senders, Duration::ZERO)
     }
 
-    /// The same with a pause after each record, for a load that lasts long.
+    /// Like `start`, with a pause after each record, for long-running tests.
     pub fn start_gently(
         client: &Client,
         topic: &str,
@@ -46,7 +46,7 @@ impl Load {
         }
     }
 
-    /// Ends the senders, waits for all outcomes, and says what was promised.
+    /// Stops the producers, waits for all outcomes and returns the combined history.
     pub async fn finish(self) -> History {
         self.stop.send_replace(true);
         let mut history = History::default();
@@ -99,7 +99,7 @@ async fn send(
     history
 }
 
-/// Writes the outcome down. True if the producer has to be replaced.
+/// Records the outcome. Returns true if the producer must be replaced.
 fn settle(
     history: &mut History,
     value: Bytes,
@@ -107,7 +107,7 @@ fn settle(
 ) -> bool {
     match outcome {
         Ok(metadata) => {
-            let offset = metadata.offset.expect("acks are asked for");
+            let offset = metadata.offset.expect("acks are enabled");
             history.acked(metadata.partition, offset, value);
             false
         }

@@ -1,20 +1,22 @@
-//! Ports for servers that start later. The tests of the broker and of the command-line tool include this file too.
+//! Port allocation for servers that start later. The broker's and the CLI's tests also include this
+//! file.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, TcpStream};
 use std::sync::Mutex;
 
-/// A port that nobody listens on just now, and that this process has not been given before: whoever was may not listen yet,
-/// or be about to start again. Not from the range that outgoing connections take theirs from, or a client that reconnects
-/// during a restart could take it.
+/// Returns a port that has no listener and that this process has not allocated before, since an
+/// earlier owner may not be listening yet or may be restarting. The port is outside the ephemeral
+/// range, so a client that reconnects during a restart cannot take it.
 ///
-/// It is not looked for by listening on it: a program that another thread starts at that moment holds on to the socket for
-/// some milliseconds, in which the port seems to be served.
+/// The port is probed by connecting, not by binding. A process that another thread spawns at that
+/// moment would inherit the socket for a few milliseconds, during which the port would appear to be
+/// served.
 pub fn free_port() -> u16 {
     static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {
         let port = rand::random_range(20_000..32_000);
-        let new = GIVEN.lock().expect("nobody panics with it").insert(port);
+        let new = GIVEN.lock().expect("the lock is not poisoned").insert(port);
         if new && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
             return port;
         }

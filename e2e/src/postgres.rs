@@ -21,7 +21,7 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    /// The superuser, who needs no password.
+    /// The superuser, which needs no password.
     pub const USER: &str = "orders";
 
     /// Starts a server with the empty database `postgres`. Settings are `key=value`.
@@ -30,7 +30,7 @@ impl Postgres {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let user = rustix::process::geteuid().is_root().then(|| {
             let (user, group) = (id("-u"), id("-g"));
-            chown(folder.path(), Some(user), Some(group)).expect("root may give a folder away");
+            chown(folder.path(), Some(user), Some(group)).expect("root can change a directory's owner");
             (user, group)
         });
         let port = free_port();
@@ -70,7 +70,6 @@ impl Postgres {
         }
     }
 
-    /// Its TCP port.
     pub fn port(&self) -> u16 {
         self.port
     }
@@ -102,7 +101,7 @@ impl Drop for Postgres {
     }
 }
 
-/// The folder of the newest version's programs, which are not in the path.
+/// Returns the `bin` directory of the newest installed version, which is not in `PATH`.
 fn programs() -> PathBuf {
     let versions = std::fs::read_dir("/usr/lib/postgresql")
         .expect("PostgreSQL is missing: install it with `apt-get install postgresql`");
@@ -120,7 +119,7 @@ fn id(which: &str) -> u32 {
 
 fn run_as(user: Option<(u32, u32)>, program: &Path) -> Command {
     let mut command = Command::new(program);
-    // The folder of who runs the tests may be closed to that user.
+    // That user may have no access to the test's working directory.
     command.current_dir("/");
     if let Some((user, group)) = user {
         command.uid(user).gid(group);

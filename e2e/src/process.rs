@@ -1,4 +1,4 @@
-//! Processes that end with the test.
+//! Child processes that do not outlive the test.
 
 use std::io;
 use std::net::{Ipv4Addr, TcpStream};
@@ -8,34 +8,31 @@ use std::time::Duration;
 use headwater_wait::Wait;
 use rustix::process::Signal;
 
-/// Between two looks at a process that is waited for.
 const POLL_INTERVAL_MS: u64 = 2;
 
 /// A process. Killed when dropped.
 pub struct Process(Child);
 
 impl Process {
-    /// Starts it.
     pub fn start(command: &mut Command) -> io::Result<Process> {
         Ok(Process(command.spawn()?))
     }
 
-    /// Its id.
     pub fn pid(&self) -> u32 {
         self.0.id()
     }
 
-    /// Its input, the first time, if it was started with a pipe for it.
+    /// Takes the child's stdin, if it was piped and has not been taken yet.
     pub fn take_input(&mut self) -> Option<ChildStdin> {
         self.0.stdin.take()
     }
 
-    /// Its output, the first time, if it was started with a pipe for it.
+    /// Takes the child's stdout, if it was piped and has not been taken yet.
     pub fn take_output(&mut self) -> Option<ChildStdout> {
         self.0.stdout.take()
     }
 
-    /// Waits until it serves; the error says why it does not.
+    /// Polls until the predicate holds. Fails if the process exits or the timeout expires.
     #[track_caller]
     pub fn wait_until(
         &mut self,
@@ -47,14 +44,14 @@ impl Process {
                 return Some(Ok(()));
             }
             let status = self.0.try_wait().expect("it can be waited for")?;
-            Some(Err(format!("it has ended with {status}")))
+            Some(Err(format!("the process exited with {status}")))
         };
         let wait = Wait::up_to(patience).every_ms(POLL_INTERVAL_MS);
         wait.try_until_blocking("the process serves", poll)
             .map_err(|error| error.to_string())?
     }
 
-    /// Waits until it takes connections; the error says why it does not.
+    /// Waits until the process accepts connections on `port`.
     #[track_caller]
     pub fn wait_until_it_listens(&mut self, port: u16, patience: Duration) -> Result<(), String> {
         self.wait_until(patience, || {
@@ -62,18 +59,19 @@ impl Process {
         })
     }
 
-    /// Kills it as `kill -9` does, and says what it ended with: that signal, unless it had ended before.
+    /// Sends SIGKILL and returns the exit status, which is that signal unless the process had
+    /// already exited.
     pub fn kill(&mut self) -> ExitStatus {
         self.0.kill().expect("the process can be killed");
         self.0.wait().expect("the process can be waited for")
     }
 
-    /// Asks it to stop, and waits for its end; `None` if it does not end.
+    /// Sends SIGTERM and waits for the process to exit. Returns `None` on timeout.
     pub fn stop(&mut self, patience: Duration) -> Option<ExitStatus> {
         self.signal(Signal::TERM, patience)
     }
 
-    /// As [`Process::stop`], by Ctrl-C.
+    /// Like [`Process::stop`], with SIGINT.
     pub fn interrupt(&mut self, patience: Duration) -> Option<ExitStatus> {
         self.signal(Signal::INT, patience)
     }
@@ -84,7 +82,7 @@ impl Process {
         self.wait(patience)
     }
 
-    /// Waits for its end; `None` if it does not end.
+    /// Waits for the process to exit. Returns `None` on timeout.
     pub fn wait(&mut self, patience: Duration) -> Option<ExitStatus> {
         let poll = || self.0.try_wait().expect("it can be waited for");
         let wait = Wait::up_to(patience).every_ms(POLL_INTERVAL_MS);
@@ -94,13 +92,14 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // It may have ended by itself, which is as good.
+        // The process may already have exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-/// Keeps variables of whoever runs the tests from a program, by the beginnings of their names.
+/// Keeps `command` from inheriting environment variables whose names start with one of the
+/// prefixes.
 pub(crate) fn forget(command: &mut Command, beginnings: &[&str]) {
     for (name, _) in std::env::vars_os() {
         let text = name.to_string_lossy();

@@ -1,4 +1,4 @@
-//! The programs under test, built once, as cargo builds them for everyone.
+//! The programs under test, built once with the same cargo options as other builds.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -16,7 +16,7 @@ pub enum Program {
 }
 
 impl Program {
-    /// Where it was built.
+    /// Returns the path of the built executable.
     pub fn path(self) -> PathBuf {
         BUILT.join(match self {
             Program::Broker => "headwater-broker",
@@ -25,13 +25,13 @@ impl Program {
     }
 }
 
-/// The folder that cargo builds into, of which [`BUILT`] is a part: `<target>/<profile>`, or
-/// `<target>/<triple>/<profile>` where a triple was named.
+/// Returns cargo's target directory. [`BUILT`] is `<target>/<profile>` within it, or
+/// `<target>/<triple>/<profile>` if a triple was specified.
 pub(crate) fn target_folder() -> PathBuf {
     target_of(&BUILT)
 }
 
-/// The folder that `cargo xtask dist` packs into: the one that `HEADWATER_E2E_DIST` names, or its usual one.
+/// Returns the output directory of `cargo xtask dist`: `HEADWATER_E2E_DIST`, or the default.
 pub fn dist_folder() -> PathBuf {
     let given = std::env::var_os("HEADWATER_E2E_DIST").map(PathBuf::from);
     given.unwrap_or_else(|| target_folder().join("dist"))
@@ -45,8 +45,9 @@ fn target_of(profile: &Path) -> PathBuf {
     }
 }
 
-/// The folder that holds the programs: the one that `HEADWATER_PROGRAMS` names, for whoever has just built them, or that of
-/// this test's profile. Building is quick when nothing has changed, and makes sure that no old program is tested.
+/// The directory of the programs: `HEADWATER_PROGRAMS` if they are prebuilt, otherwise this test's
+/// profile directory after a build. The build is quick if nothing changed, and ensures that no
+/// stale program is tested.
 static BUILT: LazyLock<PathBuf> = LazyLock::new(|| {
     if let Some(folder) = std::env::var_os("HEADWATER_PROGRAMS") {
         return folder.into();
@@ -61,8 +62,8 @@ static BUILT: LazyLock<PathBuf> = LazyLock::new(|| {
         folder.pop();
     }
     let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    // As the tests of all packages, or the image, build them: with other packages come other features of libraries, and
-    // everything would be built once more.
+    // Select the same packages as the workspace tests or the image build. A different selection
+    // changes dependency features and causes a rebuild.
     let build_as: &[&str] = match cfg!(debug_assertions) {
         true => &["test", "--no-run", "--workspace"],
         false => &[
@@ -82,8 +83,9 @@ static BUILT: LazyLock<PathBuf> = LazyLock::new(|| {
         .args(["--quiet", "--locked", "--target-dir"])
         .arg(target_of(&folder))
         .current_dir(repository());
-    // What cargo says of the test to the test: build scripts that look at it (ring's does) would run again for the
-    // programs, then again for the tests, and all that depends on them with them.
+    // Remove the variables that cargo sets for the test. Build scripts that read them (such as
+    // ring's) would otherwise rerun for the programs and again for the tests, rebuilding all their
+    // dependents.
     forget(&mut build, &["CARGO_PKG_", "CARGO_MANIFEST_"]);
     let status = build.status().expect("cargo runs");
     assert!(
@@ -93,14 +95,14 @@ static BUILT: LazyLock<PathBuf> = LazyLock::new(|| {
     folder
 });
 
-/// Runs `headwater` against a broker, with settings of nobody else, and waits for its end.
+/// Runs `headwater` to completion against a broker, with an empty configuration.
 pub fn headwater(endpoint: &str, arguments: &[&str]) -> Output {
     let nobody = tempfile::tempdir().expect("a temporary folder");
     let endpoint = ["--endpoint", endpoint];
     headwater_at_home(nobody.path(), &[&endpoint, arguments].concat())
 }
 
-/// Runs `headwater` with the settings in `home` and no others, and waits for its end.
+/// Runs `headwater` to completion with only the configuration in `home`.
 pub fn headwater_at_home(home: &Path, arguments: &[&str]) -> Output {
     let mut headwater = Command::new(Program::Cli.path());
     forget(&mut headwater, &["HEADWATER_"]);
@@ -111,12 +113,13 @@ pub fn headwater_at_home(home: &Path, arguments: &[&str]) -> Output {
         .expect("headwater runs")
 }
 
-/// The committed day of flights, one record a line.
+/// Returns the path of the checked-in sample of one day's flights, one record per line.
 pub fn sample_day() -> PathBuf {
     repository().join("examples/data/flights-2013-01-01.ndjson")
 }
 
-/// The file with all flights of 2013, one record a line. Panics unless `HEADWATER_FLIGHTS` names it.
+/// Returns the path of the file with all flights of 2013, one record per line. Panics unless
+/// `HEADWATER_FLIGHTS` points to it.
 pub fn all_flights() -> PathBuf {
     crate::required_path(
         "HEADWATER_FLIGHTS",
@@ -124,7 +127,7 @@ pub fn all_flights() -> PathBuf {
     )
 }
 
-/// The top folder of the repository.
+/// Returns the repository root.
 pub fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .parent()

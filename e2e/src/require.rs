@@ -1,4 +1,4 @@
-//! Prerequisites of ignored tests. A missing one panics with the way to get it.
+//! Prerequisites of ignored tests. A missing one causes a panic that explains how to install it.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -24,7 +24,7 @@ pub enum Tool {
 }
 
 impl Tool {
-    /// Its name in `PATH`, and a command that installs it.
+    /// Returns the executable's name and a command that installs it.
     fn program_and_installer(self) -> (&'static str, &'static str) {
         match self {
             Tool::Dpkg => ("dpkg", "apt-get install dpkg"),

@@ -1,34 +1,34 @@
-//! A small file system, to be filled.
+//! A small file system for disk-full tests.
 
 use std::path::Path;
 use std::process::Command;
 
-/// A file system of 64 MiB in memory; gone when dropped.
+/// A 64 MiB tmpfs. Unmounted on drop.
 pub struct SmallDisk(tempfile::TempDir);
 
 impl SmallDisk {
-    /// Bytes of a segment in [`SmallDisk::settings`].
+    /// Segment size in [`SmallDisk::settings`].
     pub const SEGMENT_BYTES: u64 = 1 << 20;
 
-    /// Mounts one, which only root may; see [`crate::require_root`].
+    /// Mounts the file system. Requires root; see [`crate::require_root`].
     pub fn mount() -> SmallDisk {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let mut mount = Command::new("mount");
         mount
             .args(["-t", "tmpfs", "-o", "size=64m", "headwater-e2e"])
             .arg(folder.path());
-        let mounted = mount.status().expect("there is a mount");
+        let mounted = mount.status().expect("mount runs");
         assert!(mounted.success(), "mounting a tmpfs has failed");
         SmallDisk(folder)
     }
 
-    /// Where it is mounted.
+    /// Returns the mount point.
     pub fn path(&self) -> &Path {
         self.0.path()
     }
 
-    /// Settings of a broker on it: marks that fit its size, segments that fill it one by one, and looks that find
-    /// soon what has changed.
+    /// Returns broker settings for this disk: watermarks that fit its size, small segments and
+    /// frequent retention checks.
     pub fn settings() -> Vec<String> {
         let settings = [
             "disk_guard.reserve_bytes=4MiB",
@@ -43,7 +43,7 @@ impl SmallDisk {
 
 impl Drop for SmallDisk {
     fn drop(&mut self) {
-        // If it stays mounted the temporary folder stays too, which is all the harm.
+        // If unmounting fails, the only consequence is a leftover temporary directory.
         let _ = Command::new("umount")
             .arg("--lazy")
             .arg(self.path())

@@ -1,4 +1,4 @@
-//! A real S3 server: versitygw on a folder and a port of its own.
+//! A real S3 server: versitygw with its own directory and port.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -8,26 +8,26 @@ use std::time::Duration;
 use crate::require::find_in_path;
 use crate::{Process, free_port};
 
-/// How it is installed. It needs no C library, so that it can be an image of its own.
+/// Install command. The binary is statically linked so that it can be the only file in an image.
 const INSTALL: &str = "CGO_ENABLED=0 go install github.com/versity/versitygw/cmd/versitygw@v1.8.0";
-/// How long it may take to listen.
+/// Maximum time for the server to start listening.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// The bucket of every test. Below the server's folder, a bucket is a folder.
+/// The bucket used by all tests. A bucket is a subdirectory of the server's root.
 pub const BUCKET: &str = "tier";
-/// What it is known as to clients that do not care.
+/// An arbitrary region name for clients.
 const REGION: &str = "us-east-1";
 
-/// What a client of the server shows.
+/// S3 credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Account {
-    /// Public part.
+    /// Access key ID.
     pub access: String,
-    /// Secret part.
+    /// Secret access key.
     pub secret: String,
 }
 
 impl Account {
-    /// An account by name, with a secret that no other has.
+    /// Creates an account with a random secret.
     pub fn new(name: &str) -> Account {
         Account {
             access: name.to_owned(),
@@ -42,12 +42,12 @@ pub struct Versitygw {
     process: Process,
     port: u16,
     root: Account,
-    /// Objects, accounts and logs.
+    /// Holds objects, accounts and logs.
     folder: tempfile::TempDir,
 }
 
 impl Versitygw {
-    /// The program that `HEADWATER_VERSITYGW` names, or the one in `PATH`. Panics if there is none.
+    /// Returns the executable from `HEADWATER_VERSITYGW` or `PATH`. Panics if there is none.
     pub fn program() -> PathBuf {
         let given = std::env::var_os("HEADWATER_VERSITYGW").map(PathBuf::from);
         let found = given.filter(|program| program.is_file());
@@ -56,12 +56,12 @@ impl Versitygw {
         })
     }
 
-    /// Starts a server of [`Versitygw::program`].
+    /// Starts a server from [`Versitygw::program`].
     pub fn start() -> Versitygw {
         Versitygw::run(&Versitygw::program())
     }
 
-    /// Starts a server of this program.
+    /// Starts a server from the given executable.
     pub fn run(program: &Path) -> Versitygw {
         let folder = tempfile::tempdir().expect("a temporary folder");
         for name in ["accounts", "data", "data/tier"] {
@@ -80,12 +80,12 @@ impl Versitygw {
         server
     }
 
-    /// Of the process that runs now.
+    /// Returns the id of the current process.
     pub fn pid(&self) -> u32 {
         self.process.pid()
     }
 
-    /// Where it listens, as a URL.
+    /// Returns the server's URL.
     pub fn endpoint(&self) -> String {
         format!("http://127.0.0.1:{}", self.port)
     }
@@ -96,24 +96,24 @@ impl Versitygw {
         format!("s3://{BUCKET}/{prefix}?region={REGION}&endpoint={endpoint}")
     }
 
-    /// Makes an account that may do everything in the bucket.
+    /// Creates an account with full access to the bucket.
     pub fn add(&self, account: &Account) {
         let Account { access, secret } = account;
         let user = ["--access", access, "--secret", secret, "--role", "admin"];
         self.admin("create-user", &user);
     }
 
-    /// Takes an account away.
+    /// Deletes an account.
     pub fn remove(&self, account: &Account) {
         self.admin("delete-user", &["--access", &account.access]);
     }
 
-    /// Who may do everything.
+    /// Returns the root account.
     pub fn root(&self) -> &Account {
         &self.root
     }
 
-    /// The bucket's objects as files.
+    /// Returns the directory that holds the bucket's objects.
     pub fn bucket(&self) -> PathBuf {
         self.folder.path().join("data").join(BUCKET)
     }
@@ -129,12 +129,12 @@ impl Versitygw {
             .collect()
     }
 
-    /// Kills the server as `kill -9` does.
+    /// Kills the server with SIGKILL.
     pub fn kill(&mut self) {
         self.process.kill();
     }
 
-    /// Starts it again on the same folder and port.
+    /// Restarts the server with the same directory and port.
     pub fn restart(&mut self) {
         self.process = spawn(&self.program, self.port, &self.root, self.folder.path());
         self.wait_ready();
@@ -184,7 +184,7 @@ fn spawn(program: &Path, port: u16, root: &Account, folder: &Path) -> Process {
     let mut command = Command::new(program);
     command
         .args(["--quiet", "--port", &format!("127.0.0.1:{port}")])
-        // An account that was taken away is gone at once.
+        // Makes the deletion of an account take effect immediately.
         .arg("--iam-cache-disable")
         .arg("--iam-dir")
         .arg(folder.join("accounts"))

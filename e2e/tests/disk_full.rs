@@ -1,4 +1,4 @@
-//! A full disk refuses writes, loses nothing, and recovers when room is made.
+//! A full disk rejects writes, loses nothing, and recovers when space is freed.
 
 use bytes::Bytes;
 use headwater_client::types::TopicConfig;
@@ -49,7 +49,8 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
         })
         .await;
 
-    // A full broker can be killed and comes back, full but for what its journals took: they went to the segments.
+    // A full broker restarts after a kill. It is still full, except for the space of its journals,
+    // which were flushed to the segments.
     broker.kill();
     broker.restart();
     assert_eq!(history.faults(&read_all(&client, "kept").await), [""; 0]);
@@ -58,7 +59,7 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
     let refused = append(&client, "kept", 0, value(64)).await;
     assert_eq!(refused.unwrap_err(), FULL);
 
-    // Deleting records makes room.
+    // Deleting records frees space.
     let end = admin.list_partitions("filler").await.unwrap()[0].high_watermark as u64;
     admin
         .delete_records("filler", &[(0, Some(end))])
@@ -101,7 +102,7 @@ async fn groups_commit_on_a_full_disk_until_their_part_of_the_reserve_is_used() 
     require_root();
     let disk = SmallDisk::mount();
     let mut settings = SmallDisk::settings();
-    // Of which groups have 64 KiB.
+    // Groups get 64 KiB of the reserve.
     settings.push("disk_guard.reserve_bytes=256KiB".to_owned());
     let broker = Broker::start_with(BrokerOptions {
         data_dir: Some(disk.path().join("data")),
@@ -110,7 +111,7 @@ async fn groups_commit_on_a_full_disk_until_their_part_of_the_reserve_is_used() 
     });
     let client = broker.client().await;
     let admin = client.admin();
-    // So many that some dozens of commits of all of them take that.
+    // Enough partitions that a few dozen commits of all of them use up that share.
     for (topic, partitions) in [("read", 100), ("filler", 1)] {
         let config = TopicConfig::default();
         let created = admin.create_topic(topic, partitions, config, false).await;
@@ -136,7 +137,7 @@ async fn groups_commit_on_a_full_disk_until_their_part_of_the_reserve_is_used() 
             Ok(()) => commits += 1,
             Err(reason) => break reason,
         }
-        assert!(commits < 10_000, "it never ends");
+        assert!(commits < 10_000, "commits are never rejected");
     };
     assert_eq!(refused, FULL);
     assert!(20 < commits, "only {commits} commits until {FULL}");
@@ -152,23 +153,23 @@ async fn groups_commit_on_a_full_disk_until_their_part_of_the_reserve_is_used() 
     assert_eq!(committed().await, 0);
 }
 
-/// A value that no other number has.
+/// Returns a unique value for `number`.
 fn value(number: u32) -> Bytes {
     Bytes::from(format!("{number}-{}", "x".repeat(1_000)))
 }
 
-/// Appends to one partition; the offset, or the reason of the refusal.
+/// Appends to one partition. Returns the offset or the rejection reason.
 async fn append(client: &Client, topic: &str, partition: u32, value: Bytes) -> Result<u64, String> {
     let record = Record {
         value: Some(value),
         ..Record::default()
     };
     let ack = client.append(topic, partition, None, vec![record]).await;
-    ack.map(|ack| ack.base_offset.expect("acks are asked for"))
+    ack.map(|ack| ack.base_offset.expect("acks are enabled"))
         .map_err(|error| error.reason().to_owned())
 }
 
-/// Appends to `filler` until the disk is full; how many batches that took.
+/// Appends to `filler` until the disk is full. Returns the number of batches.
 async fn fill(client: &Client, batches_max: u32) -> u32 {
     let filling = Bytes::from(vec![7; 256 << 10]);
     for batches in 0..batches_max {
@@ -181,7 +182,7 @@ async fn fill(client: &Client, batches_max: u32) -> u32 {
     panic!("{batches_max} batches did not fill the disk");
 }
 
-/// Waits until appends to a topic are taken again.
+/// Waits until the topic accepts appends again.
 async fn recovers(client: &Client, topic: &str) {
     let marker = || value(u32::MAX - next_number());
     Wait::seconds(30)
@@ -194,7 +195,7 @@ async fn recovers(client: &Client, topic: &str) {
         .await;
 }
 
-/// Numbers that do not return in one run.
+/// Returns a number that is unique within the test run.
 fn next_number() -> u32 {
     use std::sync::atomic::{AtomicU32, Ordering};
     static NEXT: AtomicU32 = AtomicU32::new(0);

@@ -1,7 +1,9 @@
-//! A file of flights goes in by one command line and comes back by another, line by line.
+//! Round-trips a file of flights through `headwater produce` and `headwater consume`, and compares
+//! it line by line.
 //!
-//! One test takes the committed day, the other all of 2013 (336,776 lines, sorted by time) from `HEADWATER_FLIGHTS`.
-#![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
+//! One test uses the checked-in day, the other all of 2013 (336,776 lines, sorted by time) from
+//! `HEADWATER_FLIGHTS`.
+#![allow(clippy::print_stderr, reason = "the test prints its measurements")]
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -35,7 +37,7 @@ fn there_and_back(path: &Path) {
     assert_eq!(
         places.len(),
         source.len(),
-        "lines must be unique, to be told apart"
+        "lines must be unique"
     );
     assert!(
         source.is_sorted_by_key(|flight| flight.timestamp_ms),
@@ -58,13 +60,13 @@ fn there_and_back(path: &Path) {
     let start = Instant::now();
     let all = run(&["consume", "flights", "-o", "ndjson"]);
     eprintln!(
-        "{} flights: in {produced:?} in, in {:?} out",
+        "{} flights: produced in {produced:?}, consumed in {:?}",
         source.len(),
         start.elapsed()
     );
     same_lines(&all, source.iter());
 
-    // Each partition holds its part of the source in the source's order, whole keys at a time.
+    // Each partition holds its records in source order, and each key is in exactly one partition.
     let mut homes: HashMap<&str, usize> = HashMap::new();
     let mut first_pass = Vec::new();
     for partition in 0..PARTITIONS {
@@ -99,7 +101,7 @@ fn there_and_back(path: &Path) {
         source.len()
     );
 
-    // A second reader gets the same from the start, byte for byte.
+    // A second read returns the same bytes.
     for (partition, first) in first_pass.iter().enumerate() {
         let again = run(&[
             "consume",
@@ -127,7 +129,7 @@ fn there_and_back(path: &Path) {
     );
 }
 
-/// A line of the file, and what stands in it.
+/// A line of the file and its parsed fields.
 struct Flight<'a> {
     place: usize,
     line: &'a str,
@@ -147,7 +149,7 @@ impl Flight<'_> {
     }
 }
 
-/// Both hold the same lines, each once, in whatever order.
+/// Asserts that both hold the same lines, each once, in any order.
 fn same_lines<'a>(output: &str, expected: impl Iterator<Item = &'a Flight<'a>>) {
     let expected: HashSet<&str> = expected.map(|flight| flight.line).collect();
     let found: HashSet<&str> = output.lines().collect();
@@ -157,7 +159,7 @@ fn same_lines<'a>(output: &str, expected: impl Iterator<Item = &'a Flight<'a>>) 
     let strange: Vec<_> = found.difference(&expected).take(3).collect();
     assert!(
         missing.is_empty() && strange.is_empty(),
-        "missing {missing:#?}, strange {strange:#?}"
+        "missing {missing:#?}, unexpected {strange:#?}"
     );
 }
 

@@ -1,5 +1,6 @@
-//! Consumer groups of real processes, which are killed and started again at random, like their broker.
-#![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
+//! Consumer groups of real processes. The consumers and the broker are killed and restarted at
+//! random.
+#![allow(clippy::print_stderr, reason = "the test prints its measurements")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -22,7 +23,7 @@ const TOPIC: &str = "shared";
 const GROUP: &str = "workers";
 const PARTITIONS: u32 = 12;
 
-/// `headwater consume -g`, with what it reads in a file.
+/// Starts `headwater consume -g` with its output in a file.
 fn consumer(broker: &Broker, folder: &Path, number: usize) -> Process {
     let output = File::create(folder.join(number.to_string())).unwrap();
     let mut command = Command::new(Program::Cli.path());
@@ -35,12 +36,12 @@ fn consumer(broker: &Broker, folder: &Path, number: usize) -> Process {
     Process::start(&mut command).unwrap()
 }
 
-/// What all consumers have read, by partition.
+/// Returns the offsets that all consumers have read, by partition.
 fn read(folder: &Path) -> BTreeMap<u32, BTreeSet<u64>> {
     let mut read: BTreeMap<u32, BTreeSet<u64>> = BTreeMap::new();
     for file in std::fs::read_dir(folder).unwrap() {
         let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
-        // One that was killed may leave half a line.
+        // A killed consumer may leave a partial line.
         let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);
         for line in whole.lines() {
             let (partition, offset) = line.split_once(' ').unwrap();
@@ -52,11 +53,11 @@ fn read(folder: &Path) -> BTreeMap<u32, BTreeSet<u64>> {
 }
 
 async fn committed(admin: &Admin) -> BTreeMap<i32, i64> {
-    // The connection to a broker that was killed has to break first.
+    // Retry, because the connection to a killed broker fails first.
     let offsets = loop {
         match admin.group_offsets(GROUP).await {
             Ok(offsets) => break offsets,
-            Err(error) => eprintln!("asked again: {error}"),
+            Err(error) => eprintln!("retrying: {error}"),
         }
     };
     offsets
@@ -171,7 +172,7 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
     assert_eq!(
         committed(&admin).await,
         ends,
-        "who leaves has committed everything"
+        "consumers commit everything when they leave"
     );
     eprintln!(
         "{kills} kills, {started} consumers: each of {} records was read",
@@ -210,13 +211,13 @@ async fn only_partitions_that_move_stop_and_those_of_the_dead_go_on() {
     let producer = client.producer(ProducerConfig::new()).unwrap();
     let died = {
         let one = ProducerRecord::new(TOPIC, "x").partition(moved[0].partition);
-        // Read by the other one, which shows that it has taken over.
+        // The other member reads this record, which shows that it has taken over.
         let stays = stays.next_event();
         tokio::pin!(stays);
         producer.send(one.clone()).await.unwrap().await.unwrap();
         while read(folder.path()).is_empty() {
             tokio::select! {
-                event = &mut stays => panic!("nothing is for this one: {event:?}"),
+                event = &mut stays => panic!("the survivor should get no event: {event:?}"),
                 () = tokio::time::sleep(Duration::from_millis(10)) => {}
             }
         }
@@ -232,7 +233,7 @@ async fn only_partitions_that_move_stop_and_those_of_the_dead_go_on() {
     assert!(unread < Duration::from_secs(11), "session timeout and 1 s");
 }
 
-/// Time that a process has had of processors, in seconds.
+/// Returns the CPU time of a process, in seconds.
 fn cpu_seconds(pid: u32) -> f64 {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
     let (_, fields) = stat.rsplit_once(") ").unwrap();
@@ -285,6 +286,6 @@ async fn many_groups_are_measured() {
     broker.restart();
     let known = client.admin().list_groups(None).await.unwrap();
     assert_eq!(known.len(), groups);
-    eprintln!("after a kill they are known again in {:?}", since.elapsed());
+    eprintln!("after a kill, the groups are recovered in {:?}", since.elapsed());
     drop(members);
 }

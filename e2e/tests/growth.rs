@@ -1,4 +1,5 @@
-//! The quickstart's broker, with records in its tier, becomes the first of three under load.
+//! Under load, the quickstart's broker, with records in its tier, becomes the first broker of a
+//! three-broker cluster.
 
 use std::time::Duration;
 
@@ -49,7 +50,7 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
     run(&alone, "topic create tiered --partitions 2");
     let client = alone.client().await;
     let mut history = produce(&client, "tiered", PARTITIONS, 20_000).await;
-    WAIT.until("records are in the tier alone", async || {
+    WAIT.until("local copies are deleted", async || {
         let status = client.admin().tier_status(&["tiered"]).await.unwrap();
         status
             .partitions
@@ -59,7 +60,7 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
     .await;
     assert!(alone.stop().success());
 
-    // The one restart gives it the secret, and a tier that all brokers reach.
+    // A single restart gives it the secret and a tier that all brokers can reach.
     std::fs::rename(data.join("tier"), &tier).unwrap();
     std::fs::write(&secret, "5e".repeat(32)).unwrap();
     let internal = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));

@@ -1,11 +1,11 @@
-//! grpcurl, with nothing but the address, can do what a simple client does.
+//! grpcurl can do what a simple client does, given only the broker's address.
 
 use std::process::{Command, Output};
 
 use headwater_e2e::{Broker, Tool, require};
 use serde_json::{Value, json};
 
-/// `hello` as JSON carries bytes.
+/// `hello` in base64, as protobuf JSON encodes bytes.
 const HELLO: &str = "aGVsbG8=";
 
 #[test]
@@ -70,8 +70,8 @@ fn grpcurl_works_by_reflection_alone() {
     );
 }
 
-/// Enough of the older reflection service to ask it for names. Servers do not describe it by the
-/// newer one, and grpcurl only falls back to it.
+/// A minimal definition of the v1alpha reflection service, enough to list services. Servers do not
+/// describe it through v1 reflection, and grpcurl uses it only as a fallback.
 const V1ALPHA: &str = r#"
 syntax = "proto3";
 package grpc.reflection.v1alpha;

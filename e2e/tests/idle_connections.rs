@@ -1,5 +1,5 @@
-//! Thousands of connections that do nothing cost little and keep nobody out for long.
-#![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
+//! Thousands of idle connections use little memory and do not lock out other clients for long.
+#![allow(clippy::print_stderr, reason = "the test prints its measurements")]
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -9,7 +9,7 @@ use headwater_client::types::TopicConfig;
 use headwater_client::{Client, Record};
 use headwater_e2e::{Broker, BrokerOptions};
 
-/// What the broker is told to take, and what is tried.
+/// The broker's connection limit, and the number of connections attempted.
 const ALLOWED: usize = 4_000;
 const TRIED: usize = 5_000;
 
@@ -59,7 +59,7 @@ async fn append(client: &Client, expected_offset: u64) {
     assert_eq!(ack.base_offset, Some(expected_offset));
 }
 
-/// Starts the process that holds connections; says how many stayed open.
+/// Starts the process that holds the connections, and returns how many stayed open.
 fn hold(broker: &Broker) -> (Child, usize) {
     let mut holder = Command::new(env!("CARGO_BIN_EXE_hold-connections"))
         .args([&broker.endpoint(), &TRIED.to_string()])

@@ -1,15 +1,15 @@
-//! Headwater is installed without a checkout: from the tarball, from the Debian package, by `cargo install --git`. Each
-//! then runs the quickstart.
+//! Installs Headwater without a checkout, from the tarball, the Debian package and
+//! `cargo install --git`, and runs the quickstart on each.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use headwater_e2e::{Tool, dist_folder, repository, require, require_root};
 
-/// What every quickstart ends with.
+/// Arguments of the quickstart.
 const QUICKSTART: [&str; 4] = ["quickstart", "--once", "--listen", "127.0.0.1:0"];
 
-/// Runs it to its end; what it printed.
+/// Runs a command to completion and returns its output.
 #[track_caller]
 fn run(command: &mut Command) -> String {
     let output = command.output().expect("it starts");
@@ -23,19 +23,20 @@ fn run(command: &mut Command) -> String {
     text
 }
 
-/// The one file of this ending that `cargo xtask dist` has made.
+/// Returns the only file with this suffix that `cargo xtask dist` produced.
 fn packed(ending: &str) -> PathBuf {
     let folder = dist_folder();
     let files = std::fs::read_dir(&folder).expect("there are no packages: run `cargo xtask dist`, or set HEADWATER_E2E_DIST to their directory");
     let mut files = files
         .map(|file| file.unwrap().path())
         .filter(|path| path.to_str().unwrap().ends_with(ending));
-    let found = files.next().expect("a file of this ending");
+    let found = files.next().expect("a file with this suffix");
     assert_eq!(files.next(), None, "two versions in {}", folder.display());
     found
 }
 
-/// The quickstart in a folder that it sees as `/`, where nothing is but what was installed and the kernel's dice.
+/// Runs the quickstart in a chroot that holds only the installed files and the kernel's random
+/// devices.
 fn quickstart_within(root: &Path) {
     std::fs::create_dir(root.join("dev")).unwrap();
     for (name, minor) in [("random", "8"), ("urandom", "9")] {
@@ -81,7 +82,7 @@ fn the_debian_package_is_installed_runs_and_has_a_sound_unit() {
     require_root();
     require(&[Tool::Dpkg, Tool::SystemdAnalyze]);
     let root = tempfile::tempdir().unwrap();
-    // What dpkg itself keeps below a root.
+    // dpkg's own database under the root.
     std::fs::create_dir_all(root.path().join("var/lib/dpkg/updates")).unwrap();
     std::fs::create_dir_all(root.path().join("var/lib/dpkg/info")).unwrap();
     std::fs::write(root.path().join("var/lib/dpkg/status"), "").unwrap();
@@ -95,7 +96,7 @@ fn the_debian_package_is_installed_runs_and_has_a_sound_unit() {
     let mut verify = Command::new("systemd-analyze");
     verify.args(["verify", "--man=no", "--recursive-errors=no"]);
     let path = root.path().join("usr/bin");
-    // The unit names the program without a folder, and is to find this one.
+    // The unit names the program without a path, so point it at the installed one.
     let unit = root
         .path()
         .join("usr/lib/systemd/system/headwater-broker.service");
@@ -112,8 +113,8 @@ fn the_debian_package_is_installed_runs_and_has_a_sound_unit() {
     assert_eq!(std::fs::read_to_string(configuration).unwrap(), mine);
 }
 
-/// Cargo takes what it has checked out for unchangeable: where builds share a folder, it would use our crates as another
-/// commit has left them there.
+/// Removes the fingerprints of workspace crates. Cargo treats a git checkout as immutable, so in a
+/// shared target directory it would reuse crates built from another commit.
 fn forget_our_crates() {
     let Some(target) = std::env::var_os("CARGO_TARGET_DIR") else {
         return;
@@ -139,9 +140,9 @@ fn cargo_installs_it_from_the_repository() {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     let url = format!("file://{}", repository().display());
     command.args(["install", "--locked", "--git", &url, "headwater-cli"]);
-    // As `cargo quickstart` builds it, whose libraries are there.
+    // Build like `cargo quickstart`, to reuse its compiled dependencies.
     command.args(["--debug", "--no-default-features", "--features=embedded"]);
-    // What this test is built with, statically, is not for this one.
+    // Do not inherit this test's static build settings.
     for (name, _) in std::env::vars_os() {
         let text = name.to_string_lossy();
         if text.ends_with("RUSTFLAGS")
@@ -157,7 +158,7 @@ fn cargo_installs_it_from_the_repository() {
     let text = run(headwater.args(QUICKSTART).current_dir(folder.path()));
     assert!(text.contains("842 of 842 flights"), "{text}");
 
-    // What this build leaves out names the one that has it.
+    // Commands that this build omits explain how to install the full one.
     let bucket = "s3://bucket?region=r&endpoint=http://127.0.0.1:1";
     let lacking: [&[&str]; 3] = [
         &["k8s", "status", "-A"],

@@ -1,5 +1,5 @@
-//! A broker that is killed, however often and whenever, keeps what it has acknowledged.
-#![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
+//! A broker keeps its acknowledged records, however often and whenever it is killed.
+#![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 use std::time::Duration;
 
@@ -52,7 +52,7 @@ async fn kill_under_load(kills: u32, durability: Durability) {
         broker.restart();
         restarts.push(broker.started_in());
     }
-    // Some more that no kill follows.
+    // Produce some more records after the last kill.
     tokio::time::sleep(Duration::from_millis(200)).await;
     let history = load.finish().await;
 
@@ -78,7 +78,7 @@ async fn kill_under_load(kills: u32, durability: Durability) {
     assert_eq!(
         history.unknown_count(),
         0,
-        "a restart is no reason to give up"
+        "a restart must not leave outcomes unknown"
     );
 }
 
@@ -89,8 +89,8 @@ async fn a_killed_broker_with_a_gibibyte_is_back_within_a_second() {
     assert!(took < Duration::from_secs(1), "took {took:?}");
 }
 
-/// All of the gibibyte is above the sync mark: it is verified, synced and read again from the
-/// medium before anything is served, so the bound is the disk's.
+/// The whole gibibyte is above the sync mark. It is verified, synced and reread from the medium
+/// before anything is served, so the disk bounds the time.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs 1 GiB of disk space"]
 async fn a_killed_broker_with_an_unsynced_gibibyte_comes_back() {

@@ -1,4 +1,5 @@
-//! A client in Python, made from the contract with every option at its default, reads more than gRPC takes in one message.
+//! A Python client generated from the `.proto` files, with default options, reads more data than
+//! fits in one gRPC message.
 
 use std::path::Path;
 use std::process::Command;
@@ -13,12 +14,13 @@ const TOPIC: &str = "orders";
 const MIB: usize = 1 << 20;
 const RECORDS: usize = 20 * 1024;
 
-/// 1 KiB that compresses well: a stored batch opens to many times its size.
+/// Returns 1 KiB that compresses well, so that a stored batch decompresses to many times its size.
 fn value(number: usize) -> Vec<u8> {
     format!("{number:>1024}").into_bytes()
 }
 
-/// Half of the records as they are, and half in compressed batches that open to more than a client takes at once.
+/// Writes half of the records uncompressed, and half in compressed batches that decompress to more
+/// than a client accepts in one message.
 async fn fill(client: &Client) {
     let config = TopicConfig {
         message_bytes_max: Some(8 * MIB as i32),
@@ -40,7 +42,7 @@ async fn fill(client: &Client) {
     }
 }
 
-/// Python with grpcio-tools; what it says on standard output.
+/// Runs Python with grpcio-tools and returns its stdout.
 fn python(folder: &Path, words: &[&str]) -> String {
     let output = Command::new("python3")
         .args(words)

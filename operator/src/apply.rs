@@ -1,4 +1,4 @@
-//! The one place that writes to the API server what the operator owns.
+//! All writes of operator-owned objects to the API server.
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::Eviction;
@@ -14,33 +14,30 @@ use sha2::{Digest as _, Sha256};
 
 use headwater_crds::{FIELD_MANAGER, Quantity};
 
-/// Annotation with a digest of what was applied last, so that a child from which something was taken
-/// out is seen to differ.
+/// Annotation with a digest of the last applied object, so that the removal of a field is detected
+/// as a change.
 const APPLIED_ANNOTATION: &str = "headwater.dev/applied";
 
-/// How it stands with a child after it was asked for.
+/// Result of [`ensure`].
 pub(crate) enum Ensured {
-    /// It is as it shall be.
+    /// The object is in the desired state.
     Is(Box<DynamicObject>),
-    /// An object of that name belongs to somebody else.
+    /// An object with that name has a different owner.
     Taken {
-        /// Its kind.
         kind: String,
-        /// Its name.
         name: String,
     },
-    /// It belongs to a deleted owner of the same name, and Kubernetes is about to remove it.
+    /// The object belongs to a deleted owner with the same name, and Kubernetes is about to
+    /// garbage-collect it.
     Leaving {
-        /// Its kind.
         kind: String,
-        /// Its name.
         name: String,
     },
 }
 
-/// Makes a child what it shall be. Fields that stand in `child` are ours, all others stay as they
-/// are. Looks first, so that a child that is so already costs no write, and nobody else's object is
-/// taken over.
+/// Applies a child resource. The operator owns the fields in `child` and leaves all others
+/// unchanged. Reads first, so that an up-to-date child costs no write and another owner's object is
+/// never taken over.
 pub(crate) async fn ensure<K>(client: &Client, owner: &K, child: &Value) -> kube::Result<Ensured>
 where
     K: Resource<DynamicType = ()>,
@@ -48,7 +45,7 @@ where
     write(client, owner, child, false).await
 }
 
-/// Fails as [`ensure`] would, and stores nothing.
+/// Like [`ensure`], but as a server-side dry run.
 pub(crate) async fn dry_run<K>(client: &Client, owner: &K, child: &Value) -> kube::Result<()>
 where
     K: Resource<DynamicType = ()>,
@@ -85,7 +82,7 @@ where
     Ok(Ensured::Is(Box::new(applied)))
 }
 
-/// The API of a child by what it says of itself.
+/// Returns the API for a child, based on its `apiVersion`, kind and namespace.
 fn dynamic(client: &Client, child: &Value) -> kube::Result<Api<DynamicObject>> {
     let types: TypeMeta = serde_json::from_value(json!({
         "apiVersion": child["apiVersion"], "kind": child["kind"],
@@ -98,18 +95,17 @@ fn dynamic(client: &Client, child: &Value) -> kube::Result<Api<DynamicObject>> {
     Ok(Api::namespaced_with(client.clone(), namespace, &resource))
 }
 
-/// Who an object belongs to.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Whose {
-    /// This owner's, or nobody's and made by us: its owner was deleted and left it as an orphan.
+    /// Owned by this owner, or an orphan that the operator created and whose owner was deleted.
     Ours,
-    /// An earlier owner's of the same kind and name.
+    /// Owned by an earlier owner of the same kind and name.
     Former,
-    /// Somebody else's.
+    /// Any other object.
     Others,
 }
 
-/// Who an object belongs to, seen from `owner`.
+/// Classifies the ownership of `object` relative to `owner`.
 pub(crate) fn whose<K: Resource<DynamicType = ()>>(
     object: &impl kube::ResourceExt,
     owner: &K,
@@ -132,8 +128,8 @@ pub(crate) fn whose<K: Resource<DynamicType = ()>>(
     }
 }
 
-/// Whether everything that stands in `shall` stands in `is` with the same value. The API server
-/// writes quantities in its own way, and leaves out what is empty.
+/// Returns whether every field of the desired value is present and equal in the actual one. Allows
+/// for the API server normalising quantities and omitting empty values.
 fn is_within(shall: &Value, is: &Value) -> bool {
     match (shall, is) {
         (Value::Object(shall), Value::Object(is)) => shall.iter().all(|(key, value)| {
@@ -153,13 +149,13 @@ fn is_empty(value: &Value) -> bool {
         || value.as_object().is_some_and(|map| map.is_empty())
 }
 
-/// Whether two texts are the same quantity, such as `1Gi` and `1024Mi`.
+/// Returns whether two strings are the same quantity, such as `1Gi` and `1024Mi`.
 pub(crate) fn is_same_amount(one: &str, other: &str) -> bool {
     let amount = |text: &str| Quantity(text.to_owned()).amount();
     amount(one).is_some_and(|one| Some(one) == amount(other))
 }
 
-/// Replaces the status of a resource of ours, if it says something new.
+/// Replaces the status of a resource if it has changed.
 pub(crate) async fn status<K, S>(
     api: &Api<K>,
     object: &K,
@@ -176,7 +172,7 @@ where
     let whole = json!({
         "apiVersion": K::api_version(&()),
         "kind": K::kind(&()),
-        // With the UID: never the status of another object of that name.
+        // The UID prevents writing the status of another object with the same name.
         "metadata": {"name": object.name_any(), "uid": object.uid()},
         "status": new,
     });
@@ -186,8 +182,8 @@ where
     Ok(())
 }
 
-/// A resource as it is now, if it is still there. What was seen last may lack our own last status, or be deleted since: what
-/// cannot be taken back is decided on this.
+/// Re-reads a resource, returning `None` if it was deleted or replaced. Irreversible decisions must
+/// use this, because the cached copy may lack the last status update or may have been deleted.
 pub(crate) async fn present<K>(api: &Api<K>, seen: &K) -> kube::Result<Option<K>>
 where
     K: Resource<DynamicType = ()> + Clone + DeserializeOwned + std::fmt::Debug,
@@ -196,13 +192,12 @@ where
     Ok(now.filter(|now| now.uid() == seen.uid()))
 }
 
-/// Whether an object has a finalizer.
 pub(crate) fn has_finalizer<K: Resource>(object: &K, finalizer: &str) -> bool {
     let present = object.meta().finalizers.iter().flatten();
     present.into_iter().any(|present| present == finalizer)
 }
 
-/// What is gone already is as wanted.
+/// Treats a 404 as success.
 pub(crate) fn or_gone<T>(result: kube::Result<T>) -> kube::Result<()> {
     match result {
         Ok(_) => Ok(()),
@@ -211,7 +206,7 @@ pub(crate) fn or_gone<T>(result: kube::Result<T>) -> kube::Result<()> {
     }
 }
 
-/// That only the object that was looked at is meant, and no other of its name.
+/// Returns a precondition that matches only this object, not another with the same name.
 pub(crate) fn uid_of<K: Resource>(object: &K) -> kube::api::Preconditions {
     kube::api::Preconditions {
         uid: object.meta().uid.clone(),
@@ -219,8 +214,8 @@ pub(crate) fn uid_of<K: Resource>(object: &K) -> kube::api::Preconditions {
     }
 }
 
-/// Evicts the pod that has this UID, and no other of that name. `Api::evict` of kube 5.0 writes the
-/// precondition under a name that the API server drops.
+/// Evicts the pod only if it has this UID. `Api::evict` in kube 5.0 cannot be used, because it
+/// sends the precondition under a field name that the API server ignores.
 pub(crate) async fn evict(
     client: &Client,
     namespace: &str,
@@ -248,8 +243,8 @@ pub(crate) async fn evict(
     Ok(())
 }
 
-/// Puts a finalizer on or takes it off; off an object that is gone is no error. Refused if somebody
-/// else has changed the resource since.
+/// Adds or removes a finalizer. A missing object is not an error. Fails with a conflict if the
+/// resource has changed since it was read.
 pub(crate) async fn finalizer<K>(
     api: &Api<K>,
     object: &K,

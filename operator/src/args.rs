@@ -6,50 +6,51 @@ use clap::{Parser, Subcommand, ValueEnum};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
-/// The Headwater operator: makes brokers and topics of Cluster and Topic resources.
+/// The Headwater operator: reconciles Cluster and Topic resources into brokers and topics.
 ///
-/// Every flag is also a variable: --http-listen is HEADWATER_HTTP_LISTEN.
+/// Every flag can also be set as an environment variable: --http-listen is HEADWATER_HTTP_LISTEN.
 #[derive(Clone, Debug, Parser)]
 #[command(name = "headwater-operator", version, max_term_width = 100)]
 pub struct Args {
-    /// What to do instead of operating
+    /// Command to run instead of the operator
     #[command(subcommand)]
     pub command: Option<Command>,
-    /// Namespace that the operator runs in; its Lease is there
+    /// Namespace of the operator and its Lease
     #[arg(long, env = "HEADWATER_NAMESPACE", default_value = "default")]
     pub namespace: String,
-    /// Namespaces whose Clusters are operated, separated by commas [default: its own]
+    /// Comma-separated namespaces whose Clusters are managed [default: the operator's namespace]
     #[arg(long, env = "HEADWATER_CLUSTER_NAMESPACES", value_delimiter = ',')]
     pub cluster_namespaces: Vec<String>,
-    /// Image of brokers whose Cluster names none
+    /// Broker image for Clusters that do not specify one
     #[arg(
         long,
         env = "HEADWATER_DEFAULT_IMAGE",
         default_value = concat!("docker.io/headwater/headwater:", env!("CARGO_PKG_VERSION"))
     )]
     pub default_image: String,
-    /// Address for metrics and health
+    /// Listen address for metrics and health checks
     #[arg(long, env = "HEADWATER_HTTP_LISTEN", default_value = "0.0.0.0:7680")]
     pub http_listen: SocketAddr,
-    /// Name of the Lease by which operators elect the one that acts
+    /// Name of the Lease for leader election
     #[arg(
         long,
         env = "HEADWATER_LEASE_NAME",
         default_value = "headwater-operator"
     )]
     pub lease_name: String,
-    /// Who this is in the Lease [default: the host's name]
+    /// Holder identity for leader election [default: the hostname]
     #[arg(long, env = "HEADWATER_IDENTITY")]
     pub identity: Option<String>,
-    /// Form of a log line
+    /// Log format
     #[arg(long, env = "HEADWATER_LOG_FORMAT", default_value = "text")]
     pub log_format: LogFormat,
-    /// error, warn, info, debug or trace, or directives by module
+    /// Log level: error, warn, info, debug or trace, or per-module directives
     #[arg(long, env = "HEADWATER_LOG_LEVEL", default_value = "info", value_parser = log_level)]
     pub log_level: String,
 }
 
-/// Refuses a word that is no level: it would be taken for the name of a module, and silence the rest.
+/// Rejects a bare word that is not a level. It would be parsed as a module name and silence all
+/// other modules.
 fn log_level(text: &str) -> Result<String, String> {
     let is_known = |word: &str| {
         let level = || word.trim().parse::<LevelFilter>().is_ok();
@@ -65,32 +66,32 @@ fn log_level(text: &str) -> Result<String, String> {
     }
 }
 
-/// What to do instead of operating.
+/// A command to run instead of the operator.
 #[derive(Clone, Copy, Debug, Subcommand)]
 pub enum Command {
-    /// Take the finalizers off all Topics and Clusters, so that nothing waits for an operator that
-    /// is about to go; what they would have deleted stays
+    /// Remove the finalizers from all Topics and Clusters before uninstalling the operator, so that
+    /// deletions do not block; their data is kept
     ReleaseFinalizers,
 }
 
-/// Form of a log line.
+/// Log format.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 
 impl Args {
-    /// Who this is among operators.
+    /// Returns this operator's identity for leader election.
     pub fn identity(&self) -> String {
         self.identity
             .clone()
             .unwrap_or_else(crate::lease::own_identity)
     }
 
-    /// The namespaces whose Clusters are operated.
+    /// Returns the namespaces whose Clusters are managed.
     pub fn cluster_namespaces(&self) -> Vec<String> {
         let named: Vec<String> = self
             .cluster_namespaces

@@ -1,4 +1,5 @@
-//! What the operator asks of brokers: on their internal listener, all but the tier.
+//! The operator's gRPC client for brokers. All calls except the tier status use the internal
+//! listener.
 
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -24,22 +25,21 @@ use tonic::{Code, Request, Status};
 use tonic_types::StatusExt as _;
 use uuid::Uuid;
 
-/// How long a broker may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a broker may take to answer. Creating 10,000 partitions takes less.
+/// Timeout for one call. Long enough to create 10,000 partitions.
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
-/// How often a silent connection is asked for a sign of life.
+/// Interval between HTTP/2 pings on an idle connection.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
-/// How long the answer to that may take. Then another broker is asked.
+/// Timeout for a ping response. After it, the operator tries another broker.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Connections that are kept.
+/// Maximum number of cached connections.
 const CHANNELS_MAX: usize = 256;
-/// Bytes of one answer: the metadata of 10,000 partitions takes less than 1 MiB.
+/// Maximum response size. The metadata of 10,000 partitions is under 1 MiB.
 const ANSWER_BYTES_MAX: usize = 64 << 20;
-/// Port of the listener for clients.
+/// Port of the client listener.
 const CLIENT_PORT: u16 = 7650;
 
-/// Where a broker is, and what it wants to see.
+/// A broker's address and the credentials for it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct BrokerEndpoint {
     /// `ip:port` of the internal listener.
@@ -49,34 +49,34 @@ pub struct BrokerEndpoint {
 }
 
 impl BrokerEndpoint {
-    /// `ip:port` of the same broker's listener for clients.
+    /// Returns the `ip:port` of the same broker's client listener.
     fn for_clients(&self) -> String {
         let (host, _) = self.address.rsplit_once(':').unwrap_or((&self.address, ""));
         format!("{host}:{CLIENT_PORT}")
     }
 }
 
-/// Why a broker did not do what was asked.
+/// Error from a call to a broker.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BrokerError {
-    /// It does not answer, or cannot just now. Trying again may help.
-    #[error("the broker does not answer: {0}")]
+    /// The broker did not respond or is temporarily unavailable. Retriable.
+    #[error("the broker is unavailable: {0}")]
     Unreachable(String),
-    /// The topic has changed since it was looked at. Looking again helps.
-    #[error("the topic was changed by somebody else: {0}")]
+    /// The topic has changed since it was read. Retriable after re-reading it.
+    #[error("the topic was modified concurrently: {0}")]
     Stale(String),
-    /// It refuses, and will refuse again until the request is another.
+    /// The broker rejected the request. Not retriable.
     #[error("{message}")]
     Refused {
         /// The stable reason, such as `INVALID_CONFIG`.
         reason: String,
-        /// What is wrong, in the broker's words.
+        /// The broker's error message.
         message: String,
     },
 }
 
 impl BrokerError {
-    /// Whether the broker refuses for this reason.
+    /// Returns whether this is a rejection with the given reason.
     pub(crate) fn is(&self, expected: Reason) -> bool {
         matches!(self, BrokerError::Refused { reason, .. } if reason == expected.name())
     }
@@ -103,67 +103,65 @@ impl From<Status> for BrokerError {
     }
 }
 
-/// What the operator asks of brokers. Every call has a deadline.
+/// The calls that the operator makes to brokers. Every call has a deadline.
 pub trait Brokers: Send + Sync + 'static {
-    /// Who a broker is.
+    /// Returns a broker's identity and state.
     fn describe(&self, at: &BrokerEndpoint) -> Answer<internal::GetBrokerResponse>;
-    /// Forms a cluster. Answers with the broker's id.
+    /// Forms a cluster and returns the broker's id.
     fn form(&self, at: &BrokerEndpoint, cluster: Uuid, storage: String) -> Answer<i32>;
-    /// Has an unformed broker join a cluster.
+    /// Makes an unformed broker join a cluster.
     fn join(&self, at: &BrokerEndpoint, request: internal::JoinClusterRequest) -> Answer<()>;
-    /// The brokers of the cluster, as its quorum knows them.
+    /// Returns the cluster's members according to the quorum.
     fn members(&self, at: &BrokerEndpoint) -> Answer<internal::GetMembersResponse>;
-    /// Asks the quorum for a change of its brokers.
+    /// Requests a membership change from the quorum.
     fn change_members(&self, at: &BrokerEndpoint, change: Change) -> Answer<()>;
-    /// What a broker would say against a configuration file. Empty: it would do.
+    /// Validates a configuration file and returns its problems, or none if it is valid.
     fn check_configuration(&self, at: &BrokerEndpoint, yaml: String) -> Answer<Vec<String>>;
-    /// A topic by its full name, if there is one.
+    /// Gets a topic by its full name, if it exists.
     fn topic(&self, at: &BrokerEndpoint, name: String) -> Answer<Option<v1::Topic>>;
-    /// Creates a topic.
     fn create_topic(&self, at: &BrokerEndpoint, topic: v1::Topic) -> Answer<v1::Topic>;
-    /// Changes what `paths` name, if the topic still has the revision that is given.
+    /// Updates the fields in `paths` if the topic still has the given revision.
     fn update_topic(
         &self,
         at: &BrokerEndpoint,
         topic: v1::Topic,
         paths: Vec<String>,
     ) -> Answer<v1::Topic>;
-    /// What that would make of the topic; nothing is changed.
+    /// Dry run of `update_topic`. Returns the topic as it would be after the update.
     fn try_update_topic(
         &self,
         at: &BrokerEndpoint,
         topic: v1::Topic,
         paths: Vec<String>,
     ) -> Answer<v1::Topic>;
-    /// Deletes the topic of that name if it has that id. Whether there was one.
+    /// Deletes the named topic if it has the given id. Returns whether it existed.
     fn delete_topic(&self, at: &BrokerEndpoint, name: String, topic_id: String) -> Answer<bool>;
-    /// The partitions of a topic.
     fn partitions(&self, at: &BrokerEndpoint, topic: String) -> Answer<Vec<v1::Partition>>;
-    /// What the broker finds wrong.
+    /// Returns the broker's health findings.
     fn findings(&self, at: &BrokerEndpoint) -> Answer<Vec<v1::Finding>>;
-    /// The `tier.url` of a broker whose object storage has answered: from then on records may be
-    /// there. Asked as a client asks, for the internal listener does not tell. Brokers have none
-    /// unless they say so.
+    /// Returns the broker's `tier.url` if it has reached its object store, which may then hold
+    /// records. Uses the client listener, because the internal one does not serve this call. The
+    /// default implementation reports no tier.
     fn tier(&self, _at: &BrokerEndpoint) -> Answer<Option<String>> {
         async { Ok(None) }.boxed()
     }
-    /// The metadata now and after every change; ends with the connection.
+    /// Streams the current metadata and every later change, until the connection closes.
     fn watch_metadata(
         &self,
         at: &BrokerEndpoint,
     ) -> BoxStream<'static, Result<v1::Metadata, BrokerError>>;
 }
 
-/// What a call gives.
+/// The future returned by a call to a broker.
 pub type Answer<T> = BoxFuture<'static, Result<T, BrokerError>>;
 
-/// Real brokers. Connections are made when they are needed, and kept.
+/// The gRPC implementation of [`Brokers`]. Connects lazily and caches connections.
 #[derive(Default)]
 pub struct Tonic {
     channels: Mutex<HashMap<String, Channel>>,
 }
 
-/// Shows the secret with every call.
+/// Adds the cluster's secret to every request.
 #[derive(Clone)]
 struct ShowSecret(MetadataValue<Ascii>);
 
@@ -187,7 +185,8 @@ impl Tonic {
         if let Some(channel) = channels.get(address) {
             return Ok(channel.clone());
         }
-        // Addresses of pods that are gone are not asked for again; those in use are made anew.
+        // Evicts the addresses of deleted pods. Channels that are still in use are recreated on
+        // demand.
         if channels.len() >= CHANNELS_MAX {
             channels.clear();
         }
@@ -205,7 +204,7 @@ impl Tonic {
     fn connection(&self, at: &BrokerEndpoint) -> Result<Connection, BrokerError> {
         let secret = format!("Bearer {}", at.secret).parse();
         let secret = secret.map_err(|_| {
-            BrokerError::Unreachable(format!("{}: the secret is no text", at.address))
+            BrokerError::Unreachable(format!("{}: the secret is not a valid header value", at.address))
         })?;
         Ok(InterceptedService::new(
             self.channel(&at.address)?,
@@ -213,7 +212,7 @@ impl Tonic {
         ))
     }
 
-    /// Makes a call with a deadline, and gives its answer.
+    /// Makes a call with a deadline.
     fn call<T, F>(
         &self,
         at: &BrokerEndpoint,
@@ -252,7 +251,7 @@ impl Tonic {
     }
 }
 
-/// The answer to a call, if it comes before the deadline.
+/// Awaits a call for at most `CALL_TIMEOUT`.
 async fn in_time<T>(
     address: &str,
     call: impl Future<Output = Result<T, Status>>,
@@ -260,14 +259,14 @@ async fn in_time<T>(
     match tokio::time::timeout(CALL_TIMEOUT, call).await {
         Ok(answer) => Ok(answer?),
         Err(_) => Err(BrokerError::Unreachable(format!(
-            "no answer from {address} within {} s",
+            "no response from {address} within {} s",
             CALL_TIMEOUT.as_secs()
         ))),
     }
 }
 
-/// The `tier.url` behind which records are or may be: the object storage has answered, now or before the broker was
-/// started.
+/// Returns the `tier.url` if the tier may hold records, that is, if the object store has responded
+/// to this or an earlier run of the broker.
 fn tier_in_use(status: v1::GetTierStatusResponse) -> Option<String> {
     let mut partitions = status.partitions.iter();
     let holds_records = partitions.any(|partition| partition.tier_end_offset.is_some());
@@ -280,9 +279,9 @@ fn topics(connection: Connection) -> TopicServiceClient<Connection> {
     TopicServiceClient::new(connection).max_decoding_message_size(ANSWER_BYTES_MAX)
 }
 
-/// The topic of an answer, which every answer has.
+/// Unwraps the topic that every response must contain.
 fn required(topic: Option<v1::Topic>) -> Result<v1::Topic, Status> {
-    topic.ok_or_else(|| Status::internal("the answer names no topic"))
+    topic.ok_or_else(|| Status::internal("the response contains no topic"))
 }
 
 impl Brokers for Tonic {

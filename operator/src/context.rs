@@ -1,4 +1,4 @@
-//! What every reconciliation may use.
+//! State shared by all reconciliations.
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
@@ -13,19 +13,19 @@ use crate::brokers::Brokers;
 use crate::directory::Directory;
 use crate::metrics::Metrics;
 
-/// What the operator was started with.
+/// The operator's startup settings.
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// The operator's own namespace.
     pub namespace: String,
-    /// Where Clusters are operated.
+    /// Namespaces whose Clusters the operator manages.
     pub cluster_namespaces: Vec<String>,
-    /// Image of brokers whose Cluster names none.
+    /// Broker image for Clusters that do not specify one.
     pub default_image: String,
 }
 
 impl Settings {
-    /// Whether Clusters of that namespace are operated.
+    /// Returns whether the operator manages Clusters in `namespace`.
     pub(crate) fn operates(&self, namespace: &str) -> bool {
         self.cluster_namespaces
             .iter()
@@ -33,41 +33,34 @@ impl Settings {
     }
 }
 
-/// What is known of a Cluster resource.
+/// The result of looking up a Cluster in the watch cache.
 #[derive(Clone, Debug)]
 pub(crate) enum Declared {
-    /// Clusters of its namespace are not this operator's.
+    /// This operator does not manage the namespace.
     NotOperated,
-    /// The Clusters of its namespace could not be listed yet: nothing can be said.
+    /// The initial list of the namespace has not completed, so the result is unknown.
     NotListed,
-    /// There is none.
     Absent,
-    /// There is one.
     Is(Arc<Cluster>),
 }
 
-/// What every reconciliation may use.
+/// State shared by all reconciliations.
 pub struct Context {
-    /// The API server.
     pub client: kube::Client,
-    /// What the operator was started with.
     pub settings: Settings,
-    /// The brokers.
     pub brokers: Arc<dyn Brokers>,
-    /// Where each cluster's brokers are.
+    /// The broker endpoints of each cluster.
     pub directory: Directory,
-    /// Takes events.
     pub recorder: Recorder,
-    /// Every number of this operator.
     pub metrics: Metrics,
-    /// All Clusters, by operated namespace. Each is set once its Clusters were listed.
+    /// Cluster caches by managed namespace. Each is set after its initial list.
     pub clusters: HashMap<String, OnceLock<Store<Cluster>>>,
-    /// All Topics. Set when the loop of Topics starts.
+    /// The Topic cache. Set when the Topic controller starts.
     pub topics: OnceLock<Store<Topic>>,
 }
 
 impl Context {
-    /// A context without stores.
+    /// Creates a context whose caches are not set yet.
     pub fn new(
         client: kube::Client,
         settings: Settings,
@@ -93,7 +86,7 @@ impl Context {
         })
     }
 
-    /// The Cluster of that name, as last seen.
+    /// Looks up a Cluster in the cache.
     pub(crate) fn cluster(&self, namespace: &str, name: &str) -> Declared {
         let Some(store) = self.clusters.get(namespace) else {
             return Declared::NotOperated;
@@ -107,8 +100,7 @@ impl Context {
         }
     }
 
-    /// Whether a namespace is being deleted, or is gone. An API server that does not say so is taken
-    /// for a no.
+    /// Returns whether a namespace is terminating or deleted. Returns false if the request fails.
     pub(crate) async fn is_terminating(&self, namespace: &str) -> bool {
         let namespaces: Api<Namespace> = Api::all(self.client.clone());
         match namespaces.get_opt(namespace).await {
@@ -118,7 +110,7 @@ impl Context {
         }
     }
 
-    /// Every Topic, as last seen.
+    /// Returns all cached Topics.
     pub fn all_topics(&self) -> Vec<Arc<Topic>> {
         self.topics.get().map(Store::state).unwrap_or_default()
     }

@@ -1,4 +1,5 @@
-//! Where each cluster's brokers are: told by the Cluster loop, asked by the Topic loop.
+//! The broker endpoints of each cluster, written by the Cluster controller and read by the Topic
+//! controller.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard};
@@ -10,22 +11,22 @@ use crate::brokers::BrokerEndpoint;
 /// Namespace and name of a Cluster.
 pub(crate) type ClusterKey = (String, String);
 
-/// Changes that a slow listener may lag behind; one that lags looks at everything.
+/// Capacity of the change channel. A receiver that lags further rechecks all clusters.
 const CHANGES_MAX: usize = 256;
 
-/// What is known of where a cluster's brokers are.
+/// The known broker endpoints of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Whereabouts {
-    /// This operator has not looked yet; nothing can be said.
+    /// This operator has not observed the cluster yet.
     NotLooked,
-    /// They do not serve and have not served.
+    /// No broker has been seen serving.
     Nowhere,
-    /// Brokers serve here, or did when they were last seen: those that restart come back.
+    /// The brokers that were last seen serving. They stay listed while they restart.
     At(Vec<BrokerEndpoint>),
 }
 
 impl Whereabouts {
-    /// The broker to ask.
+    /// Returns the broker to send requests to.
     pub(crate) fn endpoint(&self) -> Option<&BrokerEndpoint> {
         match self {
             Whereabouts::At(brokers) => brokers.first(),
@@ -34,7 +35,7 @@ impl Whereabouts {
     }
 }
 
-/// Where each cluster's brokers are.
+/// Maps each cluster to its broker endpoints.
 pub struct Directory {
     known: Mutex<HashMap<ClusterKey, Whereabouts>>,
     changes: broadcast::Sender<ClusterKey>,
@@ -50,8 +51,8 @@ impl Default for Directory {
 }
 
 impl Directory {
-    /// Says what a look at a cluster has found. That a broker does not serve just now does not
-    /// make its place unknown.
+    /// Records a cluster's serving brokers. If none is serving, previously known endpoints are
+    /// kept.
     pub(crate) fn looked(&self, cluster: ClusterKey, serving: Vec<BrokerEndpoint>) {
         let known = self.lock();
         let new = match (serving.first(), known.get(&cluster)) {
@@ -62,7 +63,7 @@ impl Directory {
         self.put(known, cluster, new);
     }
 
-    /// Says that a cluster is being deleted.
+    /// Records that a cluster is being deleted.
     pub(crate) fn gone(&self, cluster: ClusterKey) {
         self.put(self.lock(), cluster, Whereabouts::Nowhere);
     }
@@ -76,12 +77,11 @@ impl Directory {
         let old = known.insert(cluster.clone(), new.clone());
         drop(known);
         if old.is_none_or(|old| old.endpoint() != new.endpoint()) {
-            // Nobody listening is nobody to tell.
+            // Sending fails only if there are no receivers.
             drop(self.changes.send(cluster));
         }
     }
 
-    /// Where a cluster's brokers are.
     pub(crate) fn get(&self, cluster: &ClusterKey) -> Whereabouts {
         self.lock()
             .get(cluster)
@@ -89,12 +89,12 @@ impl Directory {
             .unwrap_or(Whereabouts::NotLooked)
     }
 
-    /// Every cluster that was looked at.
+    /// Returns all observed clusters.
     pub(crate) fn clusters(&self) -> Vec<ClusterKey> {
         self.lock().keys().cloned().collect()
     }
 
-    /// Tells of clusters that have another broker to ask.
+    /// Subscribes to the clusters whose preferred endpoint changes.
     pub(crate) fn changes(&self) -> broadcast::Receiver<ClusterKey> {
         self.changes.subscribe()
     }
@@ -128,7 +128,7 @@ mod tests {
         assert_eq!(directory.get(&key), Whereabouts::At(vec![at("1")]));
         directory.gone(key.clone());
         assert_eq!(directory.get(&key), Whereabouts::Nowhere);
-        // Three changes, and nothing for what said nothing new.
+        // Three changes. The redundant update sends no notification.
         let told = std::iter::from_fn(|| changes.try_recv().ok()).count();
         assert_eq!(told, 3);
     }

@@ -1,4 +1,4 @@
-//! Events: one for each thing that a person would ask about.
+//! Publishes Kubernetes events for actions and problems that matter to users.
 
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::Resource;
@@ -6,10 +6,10 @@ use kube::runtime::events::{Event, EventType};
 
 use crate::context::Context;
 
-/// Bytes of a note that the API server accepts.
+/// Maximum note size that the API server accepts.
 const NOTE_BYTES_MAX: usize = 1024;
 
-/// Tells of something that was done.
+/// Publishes a `Normal` event for an action that was taken.
 pub(crate) async fn normal<K: Resource<DynamicType = ()>>(
     context: &Context,
     about: &K,
@@ -19,7 +19,7 @@ pub(crate) async fn normal<K: Resource<DynamicType = ()>>(
     publish(context, about, EventType::Normal, reason, note).await;
 }
 
-/// Tells of something that somebody should look at.
+/// Publishes a `Warning` event for a problem that needs attention.
 pub(crate) async fn warning<K: Resource<DynamicType = ()>>(
     context: &Context,
     about: &K,
@@ -29,7 +29,7 @@ pub(crate) async fn warning<K: Resource<DynamicType = ()>>(
     publish(context, about, EventType::Warning, reason, note).await;
 }
 
-/// An event that is lost is a pity and no error: what counts stands in the status.
+/// Publishes an event on a best-effort basis. The status is the source of truth.
 async fn publish<K: Resource<DynamicType = ()>>(
     context: &Context,
     about: &K,
@@ -49,7 +49,8 @@ async fn publish<K: Resource<DynamicType = ()>>(
         action: "Reconcile".to_owned(),
         secondary: None,
     };
-    // Of events with one reason about one version of a resource the API server keeps the first, and counts the others.
+    // Events with the same reason and resource version are deduplicated: the first is kept and the
+    // rest are counted.
     let reference = ObjectReference {
         resource_version: about.meta().resource_version.clone(),
         ..about.object_ref(&())

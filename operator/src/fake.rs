@@ -1,4 +1,4 @@
-//! An API server for tests: answers by a table, and remembers what was asked.
+//! A fake API server for tests. It serves a fixed set of objects and records the requests.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -16,15 +16,15 @@ use crate::metrics::Metrics;
 /// A request: method, path and body.
 pub(crate) type Asked = (String, String, Value);
 
-/// Stands for the method of a write that must not be stored.
+/// Recorded as the method of a dry-run write.
 pub(crate) const DRY_RUN: &str = "DRY-RUN";
 
-/// What was asked so far.
+/// The requests received so far.
 #[derive(Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<Asked>>>);
 
 impl Log {
-    /// Everything that was asked but events and reads.
+    /// Returns all requests except reads and events.
     pub(crate) fn writes(&self) -> Vec<Asked> {
         let asked = self.0.lock().unwrap().clone();
         let is_write = |asked: &Asked| asked.0 != "GET" && !asked.1.contains("/events");
@@ -58,8 +58,7 @@ impl Log {
     }
 }
 
-/// A client of an API server that has the objects of `objects`, by path, and says yes to every
-/// write.
+/// Returns a client for a fake server that serves `objects` by path and accepts every write.
 pub(crate) fn server(objects: Vec<(String, Value)>) -> (kube::Client, Log) {
     let log = Log::default();
     let asked = log.clone();
@@ -76,7 +75,7 @@ pub(crate) fn server(objects: Vec<(String, Value)>) -> (kube::Client, Log) {
     (client, log)
 }
 
-/// A client whose requests a function answers, with a status code and a body.
+/// Returns a client whose requests are handled by a function that returns a status code and a body.
 pub(crate) fn client<F>(answer: impl Fn(Asked) -> F + Clone + Send + 'static) -> kube::Client
 where
     F: Future<Output = (u16, Value)> + Send,
@@ -104,7 +103,7 @@ where
     kube::Client::new(service, "headwater")
 }
 
-/// An object by its path, or all pods or claims.
+/// Gets an object by path, or lists all pods or claims.
 pub(crate) fn read(objects: &BTreeMap<String, Value>, path: &str) -> (u16, Value) {
     if path.ends_with("/pods") || path.ends_with("/persistentvolumeclaims") {
         let below = objects.iter().filter(|(known, _)| known.starts_with(path));
@@ -122,18 +121,18 @@ pub(crate) fn read(objects: &BTreeMap<String, Value>, path: &str) -> (u16, Value
         .map_or_else(|| (404, gone()), |object| (200, object.clone()))
 }
 
-/// The answer of fake brokers to a call that a test does not expect.
+/// The response of fake brokers to a call that the test does not expect.
 pub(crate) fn unasked<T: Send + 'static>() -> Answer<T> {
-    Box::pin(async { Err(BrokerError::Unreachable("nobody asks that".to_owned())) })
+    Box::pin(async { Err(BrokerError::Unreachable("unexpected call".to_owned())) })
 }
 
-/// A context on such a server.
+/// Returns a context backed by [`server`].
 pub(crate) fn context(objects: Vec<(String, Value)>) -> (Arc<Context>, Log) {
     let (client, log) = server(objects);
     (context_on(client), log)
 }
 
-/// A context with this client.
+/// Returns a context with the given client.
 pub(crate) fn context_on(client: kube::Client) -> Arc<Context> {
     let settings = Settings {
         namespace: "headwater".to_owned(),

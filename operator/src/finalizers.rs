@@ -1,4 +1,5 @@
-//! Nothing may wait for an operator that is about to go, or that does not look.
+//! Removes finalizers so that no deletion waits for an operator that is being uninstalled or no
+//! longer watches the resource.
 
 use std::time::Duration;
 
@@ -13,27 +14,26 @@ use crate::args::Args;
 use crate::context::Context;
 use crate::lease::Lease;
 
-/// How soon to try again what the API server did not do.
+/// Retry delay after an API server error.
 const RETRY_AFTER: Duration = Duration::from_secs(60);
 
-/// `release-finalizers`: takes our finalizers off everything. What they would have deleted stays. The
-/// operator that acts is made to stop first.
+/// Implements `release-finalizers`: stops the active operator by seizing its Lease, then removes
+/// the operator's finalizers from all resources. The data that they would have deleted is kept.
 ///
 /// # Errors
-/// When the API server cannot be reached or refuses. Resource definitions that are not installed
-/// are no error.
+/// Fails if the API server is unreachable or rejects a request. Missing CRDs are not an error.
 pub async fn release(args: &Args) -> anyhow::Result<()> {
     let client = Client::try_default().await?;
     let identity = format!("{}-release-finalizers", args.identity());
     let lease = Lease::new(client.clone(), &args.namespace, &args.lease_name, identity);
-    lease.seize().await.context("taking the lease")?;
+    lease.seize().await.context("acquiring the lease")?;
     release_where::<Topic>(&client, TOPIC_FINALIZER, |_| true).await?;
     release_where::<Cluster>(&client, CLUSTER_FINALIZER, |_| true).await?;
-    lease.leave().await.context("leaving the lease")
+    lease.leave().await.context("releasing the lease")
 }
 
-/// Takes our finalizer off the Clusters of namespaces that are operated no more: nobody else would,
-/// and they could never be deleted. Tries until it is done.
+/// Removes the finalizer from Clusters in namespaces that are no longer managed, which could
+/// otherwise never be deleted. Retries until it succeeds.
 pub(crate) async fn release_not_operated(context: &Context) {
     let is_left = |namespace: &str| !context.settings.operates(namespace);
     while let Err(error) =
@@ -41,8 +41,8 @@ pub(crate) async fn release_not_operated(context: &Context) {
     {
         tracing::warn!(
             %error,
-            "Clusters of namespaces that are operated no more may keep the operator's finalizer, and \
-             wait for it when they are deleted: `headwater k8s unstick` lets them go"
+            "Clusters in namespaces that are no longer managed may keep the operator's \
+             finalizer, which blocks their deletion: `headwater k8s unstick` removes it"
         );
         tokio::time::sleep(RETRY_AFTER).await;
     }
@@ -71,7 +71,7 @@ where
         }
         let api: Api<K> = Api::namespaced(client.clone(), &namespace);
         apply::finalizer(&api, &object, finalizer, false).await?;
-        tracing::info!(kind = %K::kind(&()), %namespace, name = object.name_any(), "released");
+        tracing::info!(kind = %K::kind(&()), %namespace, name = object.name_any(), "removed the finalizer");
     }
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! Says which resources to look at again: Topics whose Cluster resource, brokers or topic changed, and Clusters whose
-//! brokers or replicas changed. Nothing polls.
+//! Triggers reconciliation of Topics whose Cluster, brokers or topic changed, and of Clusters whose
+//! brokers or replicas changed. Uses watches, never polling.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -20,29 +20,30 @@ use tokio::task::{AbortHandle, JoinSet};
 use crate::context::Context;
 use crate::directory::ClusterKey;
 
-/// How long to wait before a broken stream is opened again.
+/// Delay before a broken stream is reopened.
 const REOPEN_AFTER: Duration = Duration::from_secs(1);
 
-/// The one watch of a namespace's Clusters. It serves both loops, and the loop of Clusters drives it.
+/// The single watch of a namespace's Clusters. Both controllers use it, and the Cluster controller
+/// drives it.
 pub(crate) struct Clusters {
     pub(crate) namespace: String,
     pub(crate) store: Store<Cluster>,
     pub(crate) changes: BoxStream<'static, watcher::Result<Cluster>>,
-    /// Clusters whose brokers have news.
+    /// Clusters whose brokers reported a change.
     pub(crate) woken: UnboundedReceiver<ObjectRef<Cluster>>,
 }
 
-/// Wakes the loops.
+/// Triggers reconciliations in both controllers.
 #[derive(Clone)]
 pub(crate) struct Follower {
     context: Arc<Context>,
     topics: UnboundedSender<ObjectRef<Topic>>,
-    /// By namespace.
+    /// Keyed by namespace.
     clusters: HashMap<String, UnboundedSender<ObjectRef<Cluster>>>,
 }
 
 impl Follower {
-    /// A follower, and the Topics that it wakes.
+    /// Returns the triggers and the receiver of Topics to reconcile.
     pub(crate) fn new(context: Arc<Context>) -> (Follower, UnboundedReceiver<ObjectRef<Topic>>) {
         let (topics, woken) = unbounded();
         let clusters = HashMap::new();
@@ -63,7 +64,7 @@ impl Follower {
         let (wake, woken) = unbounded();
         self.clusters.insert(namespace.to_owned(), wake);
         let (follower, all, listed) = (self.clone(), store.clone(), namespace.to_owned());
-        // A status says nothing to Topics that the directory does not say.
+        // Ignore status changes, which reach Topics through the directory.
         let spec = |cluster: &Arc<Cluster>| {
             (
                 key_of(cluster),
@@ -85,7 +86,7 @@ impl Follower {
                 if !now.contains_key(key) {
                     follower.context.directory.gone(key.clone());
                 }
-                // What a new list brings is in the store only at its end.
+                // After a relist, the store is updated only when the list completes.
                 follower.wake_cluster(key);
                 follower.wake_topics(key, |_| true);
             }
@@ -99,7 +100,7 @@ impl Follower {
         }
     }
 
-    /// Follows the metadata of every cluster that the directory tells of.
+    /// Watches the metadata of every cluster in the directory.
     pub(crate) async fn run(self, mut changes: broadcast::Receiver<ClusterKey>) {
         let mut tasks = JoinSet::new();
         let mut followed: HashMap<ClusterKey, AbortHandle> = HashMap::new();
@@ -120,7 +121,7 @@ impl Follower {
         }
     }
 
-    /// Follows the metadata of one cluster for as long as it has brokers.
+    /// Watches the metadata of one cluster for as long as it has brokers.
     async fn follow_metadata(self, cluster: ClusterKey) {
         let mut known: Option<HashMap<String, v1::TopicMetadata>> = None;
         while let Some(endpoint) = self.context.directory.get(&cluster).endpoint() {
@@ -134,14 +135,14 @@ impl Follower {
                 }
                 let topics = now.topics.into_iter();
                 let now: HashMap<_, _> = topics.map(|topic| (topic.name.clone(), topic)).collect();
-                // Before the first answer anything may have changed.
+                // Anything may have changed before the first response.
                 self.wake_topics(&cluster, |topic| {
                     let name = topic.full_name();
                     known.as_ref().map(|before| before.get(&name)) != Some(now.get(&name))
                 });
                 known = Some(now);
             }
-            // The loop of Clusters finds another broker to ask.
+            // The Cluster controller will pick another broker.
             if known_health.is_some() {
                 self.wake_cluster(&cluster);
             }
@@ -159,7 +160,7 @@ impl Follower {
         for topic in self.context.all_topics() {
             let (namespace, name) = topic.cluster();
             if namespace == cluster.0 && name == cluster.1 && which(&topic) {
-                // Nobody listening is nobody to tell.
+                // Sending fails only if the receiver is gone.
                 drop(self.topics.unbounded_send(ObjectRef::from_obj(&*topic)));
             }
         }
@@ -170,7 +171,8 @@ fn key_of(cluster: &Cluster) -> ClusterKey {
     (cluster.namespace().unwrap_or_default(), cluster.name_any())
 }
 
-/// What of the metadata matters to a Cluster: the state of each broker, and whether all replicas are in sync.
+/// Extracts the metadata that matters to a Cluster: each broker's state, and whether all replicas
+/// are in sync.
 fn health(metadata: &v1::Metadata) -> (Vec<[i32; 3]>, bool) {
     let brokers = metadata.brokers.iter();
     let brokers = brokers.map(|broker| [broker.broker_id, broker.state, broker.duty]);

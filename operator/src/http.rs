@@ -1,4 +1,4 @@
-//! HTTP for machines that watch: metrics, liveness, readiness. A standby is ready too.
+//! HTTP endpoints for metrics, liveness and readiness. A standby operator also reports ready.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -13,14 +13,12 @@ use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;
 
-/// Listens.
 pub(crate) async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
     TcpListener::bind(address)
         .await
         .with_context(|| format!("cannot listen on {address}"))
 }
 
-/// Serves for ever.
 pub(crate) async fn serve(listener: TcpListener, registry: Arc<Registry>) {
     let app = Router::new()
         .route("/metrics", get(metrics))

@@ -1,8 +1,9 @@
-//! Which of several operators acts: the one that holds a Lease, as client-go has it.
+//! Leader election among operators through a Lease, following client-go.
 //!
-//! The holder renews every `RENEW_INTERVAL`; who has not seen a renewal for `DURATION`, by its
-//! own clock, may take the lease. A holder that could not renew for `RENEW_DEADLINE` stops acting,
-//! which is before anybody else may begin. To the holder the time that its machine was suspended counts, to others not.
+//! The holder renews every `RENEW_INTERVAL`. A candidate that has seen no renewal for `DURATION` on
+//! its own clock may take the lease. A holder that cannot renew for `RENEW_DEADLINE` stops acting,
+//! which is before any other operator may start. The holder counts time during which its machine
+//! was suspended; candidates do not.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -14,32 +15,32 @@ use kube::Client;
 use kube::api::{Api, ObjectMeta, PostParams};
 use rustix::time::ClockId;
 
-/// A lease that was not renewed for this long is free.
+/// A lease expires if it is not renewed for this long.
 const DURATION: Duration = Duration::from_secs(15);
-/// A holder that could not renew for this long stops.
+/// A holder that cannot renew for this long stops acting.
 const RENEW_DEADLINE: Duration = Duration::from_secs(10);
-/// A lease that was seized is free after this many seconds: time to release thousands of resources.
+/// Duration of a seized lease. Long enough to remove the finalizers from thousands of resources.
 const SEIZED_SECONDS: i32 = 120;
-/// After the work is done it is free after this many: time for the shut out to be removed, and little
-/// for one that is installed again.
+/// Remaining duration of a seized lease once the work is done. Long enough for the deposed operator
+/// to be removed, but short for one that is reinstalled.
 const LEFT_SECONDS: i32 = 10;
-/// How often the holder renews and others look.
+/// Interval at which the holder renews and candidates poll.
 const RENEW_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Linux has two monotonic clocks, and the one that `Instant` reads stands still in suspend.
+/// Linux has two monotonic clocks, and the one that `Instant` uses stops during suspend.
 #[cfg(target_os = "linux")]
 const BOOT_TIME: ClockId = ClockId::Boottime;
 #[cfg(not(target_os = "linux"))]
 const BOOT_TIME: ClockId = ClockId::Monotonic;
 
-/// Time since some moment before the start, by a clock that goes on while the machine is suspended.
+/// Returns a monotonic time that includes periods of suspend.
 pub(crate) fn boot_time() -> Duration {
     let now = rustix::time::clock_gettime(BOOT_TIME);
-    // It is never negative, and nanoseconds are below a second.
+    // The time is never negative, and the nanoseconds are below one second.
     Duration::new(now.tv_sec as u64, now.tv_nsec as u32)
 }
 
-/// Who this process is among operators: the host's name, which in Kubernetes is the pod's.
+/// Returns this process's election identity: the hostname, which in Kubernetes is the pod name.
 pub(crate) fn own_identity() -> String {
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     match host.trim() {
@@ -48,37 +49,38 @@ pub(crate) fn own_identity() -> String {
     }
 }
 
-/// The Lease, as one candidate sees it.
+/// One candidate's handle on the Lease.
 pub(crate) struct Lease {
     api: Api<LeaseObject>,
     name: String,
     identity: String,
 }
 
-/// A request to the API server, with an end.
+/// Applies a timeout of `RENEW_DEADLINE` to an API server request.
 async fn bounded<T>(request: impl Future<Output = kube::Result<T>>) -> kube::Result<T> {
-    let slow = || kube::Error::Service(format!("no answer within {RENEW_DEADLINE:?}").into());
+    let slow = || kube::Error::Service(format!("no response within {RENEW_DEADLINE:?}").into());
     let answered = tokio::time::timeout(RENEW_DEADLINE, request).await;
     answered.unwrap_or_else(|_| Err(slow()))
 }
 
-/// What a candidate last saw, and when by its own clock: clocks of others are not trusted.
+/// The Lease as a candidate last observed it, and when. The time is local, because other clocks are
+/// not trusted.
 struct Seen {
     holder: String,
     version: Option<String>,
     at: Instant,
 }
 
-/// What to do about a Lease.
+/// The action to take on a Lease.
 #[derive(Debug, PartialEq, Eq)]
 enum Step {
-    /// Somebody else holds it.
+    /// Another candidate holds it.
     Wait,
-    /// It is free, or ours: write it, as a new holding or a renewal.
+    /// It is free or already ours: acquire it (`transition`) or renew it.
     Take { transition: bool },
 }
 
-/// Judges a Lease that has been unchanged for `unchanged`.
+/// Decides on a Lease that has not changed for `unchanged`.
 fn judge(spec: &LeaseSpec, identity: &str, unchanged: Duration) -> Step {
     match spec.holder_identity.as_deref() {
         Some(holder) if holder == identity => Step::Take { transition: false },
@@ -104,7 +106,7 @@ impl Lease {
         }
     }
 
-    /// Done when the lease is held.
+    /// Waits until the lease is acquired.
     pub(crate) async fn acquire(&self) {
         let mut waits = false;
         let mut seen = Seen {
@@ -122,18 +124,19 @@ impl Lease {
                     tracing::info!(
                         lease,
                         holder,
-                        "waits for the lease, which another one holds"
+                        "waiting for the lease, which another operator holds"
                     );
                 }
                 Err(error) => {
-                    tracing::warn!(%error, lease = self.name, "the lease cannot be taken")
+                    tracing::warn!(%error, lease = self.name, "failed to acquire the lease")
                 }
             }
             tokio::time::sleep(RENEW_INTERVAL).await;
         }
     }
 
-    /// Renews; done when that has failed for too long by the clock `now`, or somebody else has the lease.
+    /// Keeps renewing the lease. Returns when renewals have failed for too long on the clock `now`,
+    /// or another operator holds it.
     pub(crate) async fn keep(&self, now: impl Fn() -> Duration) {
         let mut renewed = now();
         let mut seen = Seen {
@@ -143,7 +146,8 @@ impl Lease {
         };
         while now() < renewed + RENEW_DEADLINE {
             tokio::time::sleep(RENEW_INTERVAL).await;
-            // From before the request: that is when others begin to count at the latest.
+            // Taken before the request, so that this deadline starts no later than the other
+            // candidates' timers.
             let asked = now();
             let left = (renewed + RENEW_DEADLINE).saturating_sub(asked);
             match tokio::time::timeout(left, self.attempt(&mut seen)).await {
@@ -155,7 +159,7 @@ impl Lease {
         }
     }
 
-    /// Gives the lease back, so that the next operator need not wait.
+    /// Releases the lease so that the next operator need not wait for it to expire.
     pub(crate) async fn release(&self) {
         let Ok(mut lease) = bounded(self.api.get(&self.name)).await else {
             return;
@@ -165,27 +169,29 @@ impl Lease {
             spec.holder_identity = None;
             let parameters = PostParams::default();
             if let Err(error) = bounded(self.api.replace(&self.name, &parameters, &lease)).await {
-                tracing::warn!(%error, "the lease could not be given back; it ends by itself");
+                tracing::warn!(%error, "failed to release the lease; it will expire");
             }
         }
     }
 
-    /// Takes the lease from whoever holds it, and waits until that one has noticed and stopped. It is
-    /// not renewed, so that operators act again after a while if this was in vain.
+    /// Takes the lease from its current holder and waits until that holder has stopped. The lease
+    /// is not renewed, so operators resume after a while if the uninstall fails.
     pub(crate) async fn seize(&self) -> kube::Result<()> {
         if self.write(SEIZED_SECONDS).await? {
-            // One that cannot renew just now stops by its deadline.
+            // A holder that cannot reach the API server stops at its renew deadline.
             tokio::time::sleep(RENEW_DEADLINE + RENEW_INTERVAL).await;
         }
         Ok(())
     }
 
-    /// Ends a seizure soon: not at once, for the operator that was shut out still waits to be removed.
+    /// Shortens a seized lease. It is not released immediately, because the deposed operator has
+    /// yet to be removed.
     pub(crate) async fn leave(&self) -> kube::Result<()> {
         self.write(LEFT_SECONDS).await.map(drop)
     }
 
-    /// Holds an existing lease for so many seconds, whoever held it. Whether there is one.
+    /// Takes an existing lease for `seconds`, regardless of its holder. Returns whether the lease
+    /// exists.
     async fn write(&self, seconds: i32) -> kube::Result<bool> {
         let Some(mut lease) = bounded(self.api.get_opt(&self.name)).await? else {
             return Ok(false);
@@ -199,13 +205,14 @@ impl Lease {
         Ok(true)
     }
 
-    /// Takes or renews the lease if that may be. Whether it is held now.
+    /// Tries to acquire or renew the lease. Returns whether it is now held.
     async fn attempt(&self, seen: &mut Seen) -> kube::Result<bool> {
         let Some(mut lease) = self.api.get_opt(&self.name).await? else {
             let lease = LeaseObject {
                 metadata: ObjectMeta {
                     name: Some(self.name.clone()),
-                    // By which people and the CLI find it: see `headwater_crds::LEASE_SELECTOR`.
+                    // Users and the CLI find the Lease by this label; see
+                    // `headwater_crds::LEASE_SELECTOR`.
                     labels: Some(BTreeMap::from([(
                         "app.kubernetes.io/managed-by".to_owned(),
                         headwater_crds::FIELD_MANAGER.to_owned(),
@@ -227,7 +234,8 @@ impl Lease {
             return Ok(false);
         };
         lease.spec = Some(self.spec(spec, transition));
-        // With the resource version of what was judged: of two that try, one is refused.
+        // The write carries the observed resource version, so only one of two competing candidates
+        // succeeds.
         self.api
             .replace(&self.name, &PostParams::default(), &lease)
             .await?;

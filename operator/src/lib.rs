@@ -1,9 +1,9 @@
-//! The Headwater operator: Cluster and Topic resources in, brokers and topics out.
+//! The Headwater operator, which reconciles Cluster and Topic resources into brokers and topics.
 //!
-//! Each kind has one loop that reads like a story: dereference (all reading), validate and build or
-//! plan (pure), apply, status. [`run`] elects one operator by a Lease and starts the loops. The
-//! operator holds desired state only; what brokers know they are asked for, on their internal
-//! listener.
+//! Each kind has one controller with the same stages: dereference (all reads), validate and build
+//! or plan (pure), apply, and update the status. [`run`] elects a leader through a Lease and starts
+//! the controllers. The operator holds only desired state. It queries the brokers' internal
+//! listener for the actual state.
 
 pub mod apply;
 pub mod args;
@@ -40,17 +40,18 @@ use crate::follow::Follower;
 use crate::lease::Lease;
 use crate::metrics::{CountRequests, Metrics};
 
-/// How long one look at one resource may take. Every step may be repeated.
+/// Timeout for one reconciliation of one resource. Every step is safe to repeat.
 const RECONCILE_TIMEOUT: Duration = Duration::from_secs(120);
-/// How long what was begun may take to end when the operator is told to stop.
+/// Time that in-flight reconciliations are given to finish on shutdown.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Operates whenever it holds the Lease, until `shutdown` is done. An operator that loses the Lease, as in an outage of the
-/// API server, stops acting and asks for it again.
+/// Runs the controllers whenever this operator holds the Lease, until `shutdown` completes. If it
+/// loses the Lease, for example in an API server outage, it stops acting and tries to reacquire it.
 ///
 /// # Errors
-/// When there is no configuration for Kubernetes, an address cannot be listened on, or a loop ends by itself.
-// Boxed, or the whole operator would be compiled once more in the program.
+/// Fails if there is no Kubernetes configuration, an address cannot be bound, or a controller exits
+/// unexpectedly.
+// Boxed so that the binary crate does not compile the whole operator a second time.
 pub fn run(args: Args, shutdown: BoxFuture<'static, ()>) -> BoxFuture<'static, anyhow::Result<()>> {
     Box::pin(hold_lease_and_operate(args, shutdown))
 }
@@ -63,8 +64,9 @@ async fn hold_lease_and_operate(
     let metrics = Metrics::register(&mut registry);
     let mut config = kube::Config::infer()
         .await
-        .context("neither inside of Kubernetes nor with a kubeconfig")?;
-    // Every look is repeated, and a refusal such as that of an eviction is to be told, not waited out.
+        .context("found neither an in-cluster configuration nor a kubeconfig")?;
+    // Reconciliations are retried anyway, and a rejection, such as of an eviction, must be reported
+    // instead of retried here.
     config.default_retry = false;
     let client = ClientBuilder::try_from(config)?
         .with_layer(&CountRequests(metrics.clone()))
@@ -91,8 +93,8 @@ async fn hold_lease_and_operate(
             () = shutdown.clone() => break Ok(()),
         }
         metrics.leader.set(1);
-        tracing::info!("holds the lease and operates");
-        // Nothing is kept from an earlier term: another operator may have acted since.
+        tracing::info!("acquired the lease; starting the controllers");
+        // Keep no state from an earlier term, because another operator may have acted since.
         let context = Context::new(
             client.clone(),
             settings.clone(),
@@ -105,7 +107,7 @@ async fn hold_lease_and_operate(
             ControlFlow::Break(outcome) => break outcome,
             ControlFlow::Continue(()) => tracing::warn!(
                 lease = args.lease_name,
-                "the lease is lost; waits to take it again"
+                "lost the lease; waiting to reacquire it"
             ),
         }
     };
@@ -113,7 +115,7 @@ async fn hold_lease_and_operate(
     outcome
 }
 
-/// Operates until the Lease is lost (continue) or the process has to end (break).
+/// Runs the controllers until the Lease is lost (`Continue`) or the process must exit (`Break`).
 async fn operate_under(
     lease: &Lease,
     context: Arc<Context>,
@@ -126,7 +128,7 @@ async fn operate_under(
     let ended = tokio::select! {
         () = shutdown => {
             stop.send_replace(true);
-            // The lease is kept while what was begun ends.
+            // Keep renewing the Lease while in-flight reconciliations finish.
             tokio::select! {
                 _ = tokio::time::timeout(STOP_TIMEOUT, &mut operating) => {}
                 () = &mut keeping => {}
@@ -134,7 +136,7 @@ async fn operate_under(
             ControlFlow::Break(Ok(()))
         }
         () = &mut keeping => ControlFlow::Continue(()),
-        ended = &mut operating => ControlFlow::Break(Err(anyhow::anyhow!("a loop has ended by itself: {ended:?}"))),
+        ended = &mut operating => ControlFlow::Break(Err(anyhow::anyhow!("a controller exited unexpectedly: {ended:?}"))),
     };
     operating.abort();
     if ended.is_break() {
@@ -164,7 +166,7 @@ async fn operate(context: Arc<Context>, stopped: watch::Receiver<bool>) {
     futures::join!(clusters, topics, beside);
 }
 
-/// Done when the operator is told to stop.
+/// Completes when shutdown is signalled.
 pub(crate) async fn until(mut stopped: watch::Receiver<bool>) {
     drop(stopped.wait_for(|stopped| *stopped).await);
 }

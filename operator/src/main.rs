@@ -1,4 +1,4 @@
-//! `headwater-operator` as a program of its own. Releases ship a link to `headwater` under this name.
+//! The standalone `headwater-operator` binary. Releases ship a link to `headwater` under this name.
 
 fn main() -> std::process::ExitCode {
     headwater_operator::program::main()

@@ -1,4 +1,4 @@
-//! The operator's numbers.
+//! The operator's Prometheus metrics.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -13,7 +13,7 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Registry, Unit};
 use tower::{Layer, Service};
 
-/// Kind of a resource, and how its reconciliation went.
+/// Labels of the reconciliation counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct Outcome {
     /// `Cluster` or `Topic`.
@@ -22,21 +22,19 @@ pub struct Outcome {
     pub result: &'static str,
 }
 
-/// One kind of request to the API server.
+/// Labels of the API server request counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct RequestLabels {
-    /// The HTTP method.
     pub method: String,
     /// Plural name of the resource.
     pub resource: String,
 }
 
-/// Every number of this operator.
+/// All metrics of the operator.
 #[derive(Clone, Debug, Default)]
 pub struct Metrics {
-    /// Reconciliations.
     pub reconciliations: Family<Outcome, Counter>,
-    /// How long they took.
+    /// Duration of reconciliations.
     pub duration: Arc<DurationHistogram>,
     /// 1 while this operator holds the lease.
     pub leader: Gauge,
@@ -44,7 +42,7 @@ pub struct Metrics {
     pub requests: Family<RequestLabels, Counter<u64, AtomicU64>>,
 }
 
-/// Seconds, from a millisecond to about half a minute.
+/// A histogram of seconds, with buckets from 1 ms to about 16 s.
 #[derive(Clone, Debug)]
 pub struct DurationHistogram(pub Histogram);
 
@@ -55,7 +53,7 @@ impl Default for DurationHistogram {
 }
 
 impl Metrics {
-    /// Counts a reconciliation.
+    /// Records a reconciliation.
     pub(crate) fn reconciled(&self, kind: &'static str, ok: bool, took: Duration) {
         let result = if ok { "ok" } else { "error" };
         self.reconciliations
@@ -64,7 +62,7 @@ impl Metrics {
         self.duration.0.observe(took.as_secs_f64());
     }
 
-    /// Makes them known to the registry.
+    /// Creates the metrics and registers them.
     pub fn register(registry: &mut Registry) -> Metrics {
         let metrics = Metrics::default();
         let registry = registry.sub_registry_with_prefix("headwater_operator");
@@ -75,7 +73,7 @@ impl Metrics {
         );
         registry.register_with_unit(
             "reconciliation_duration",
-            "How long reconciliations took",
+            "Duration of reconciliations",
             Unit::Seconds,
             metrics.duration.0.clone(),
         );
@@ -93,7 +91,7 @@ impl Metrics {
     }
 }
 
-/// Counts what goes to the API server.
+/// A layer that counts requests to the API server.
 #[derive(Clone)]
 pub struct CountRequests(pub Metrics);
 
@@ -137,7 +135,7 @@ where
     }
 }
 
-/// Plural name of the resource in a path of the API server.
+/// Extracts the plural resource name from an API server path.
 fn resource(path: &str) -> &str {
     let mut parts = path.trim_start_matches('/').split('/');
     // /api/v1/... or /apis/group/version/...

@@ -14,7 +14,7 @@ pub fn main() -> ExitCode {
     match run(args) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // If standard error is gone there is nobody left to tell.
+            // A failure to write to stderr cannot be reported.
             let _ = writeln!(std::io::stderr(), "headwater-operator: {error:#}");
             ExitCode::FAILURE
         }
@@ -30,7 +30,8 @@ fn run(args: Args) -> anyhow::Result<()> {
         LogFormat::Text => lines.init(),
         LogFormat::Json => lines.json().init(),
     }
-    // One provider for everything that speaks TLS; a second one would make rustls choose by panic.
+    // Install the crypto provider explicitly, because rustls panics if it has to choose between
+    // two.
     drop(rustls::crypto::ring::default_provider().install_default());
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()

@@ -1,8 +1,10 @@
-//! gRPC messages in HTTP/2 frames, without copying what is large in them.
+//! Zero-copy framing of gRPC messages in HTTP/2 frames.
 //!
-//! tonic's codecs copy each message into a buffer, on either side; a batch is a MiB. Here a large field of type `bytes`
-//! leaves as a frame of its own, and is taken out of the frame that it came in. On the wire it is plain gRPC, as the
-//! [protocol](https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md) has it: the other side may be anybody's.
+//! tonic's codecs copy each message into a buffer on both sides, and a batch can be a MiB. Here a
+//! large `bytes` field is sent as its own frame, and is sliced from the frame it arrived in. On the
+//! wire this is the standard [gRPC
+//! protocol](https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md), so the peer may use
+//! any implementation.
 
 mod calling;
 mod pieces;
@@ -13,10 +15,10 @@ pub use calling::call;
 pub use receiving::{Check, Receiving};
 pub use sending::Sending;
 
-/// From this size on a copy costs more than a frame.
+/// Size from which a separate frame is cheaper than a copy.
 const LARGE_BYTES: usize = 64 << 10;
 
-/// What stands before each message: whether it is compressed, and its length in four bytes.
+/// Size of the prefix of each message: a compression flag and a four-byte length.
 const PREFIX_BYTES: usize = 5;
 
 #[cfg(test)]

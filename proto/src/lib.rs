@@ -12,7 +12,7 @@
 pub mod framing;
 mod topic_config;
 
-/// The public API: what clients of any language talk.
+/// The public API, for clients in any language.
 pub mod v1 {
     #![allow(
         clippy::all,
@@ -24,9 +24,9 @@ pub mod v1 {
     include!("gen/headwater.v1.rs");
 }
 
-/// Between brokers, and from the operator to them.
+/// The internal API, between brokers and from the operator to brokers.
 pub mod internal {
-    /// The first version of it.
+    /// Version 1 of the internal API.
     pub mod v1 {
         #![allow(
             clippy::all,
@@ -39,6 +39,6 @@ pub mod internal {
     }
 }
 
-/// All of the public contract as an encoded `google.protobuf.FileDescriptorSet`, imports included: what
-/// server reflection answers with.
+/// The public API and its imports as an encoded `google.protobuf.FileDescriptorSet`, served by gRPC
+/// reflection.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!("gen/descriptor.bin");

@@ -1,4 +1,4 @@
-//! The settings in a `TopicConfig` by their table, for those who go through all of them.
+//! Table-driven access to the settings of a `TopicConfig`, for code that iterates over all of them.
 
 use headwater_settings::{Keeping, Setting, topic_settings};
 
@@ -7,9 +7,9 @@ use crate::v1::{CleanupPolicy, TopicConfig};
 macro_rules! by_table {
     ($($name:ident: $type:ident = $tag:tt, $help:tt $columns:tt)*) => {
         impl TopicConfig {
-            /// The number of a setting, if it is given.
+            /// Returns a setting's numeric value, if it is set.
             pub fn get(&self, setting: &Setting) -> Option<i64> {
-                // Names every field, so that none can be missing in the table.
+                // Destructure every field, so that a field missing from the table fails to compile.
                 let TopicConfig { $($name),* } = *self;
                 match setting.name {
                     $(stringify!($name) => $name.map(i64::from),)*
@@ -17,10 +17,11 @@ macro_rules! by_table {
                 }
             }
 
-            /// Gives a setting.
+            /// Sets a setting from its numeric value.
             ///
             /// # Errors
-            /// What is wrong, to be read after the value, if the number does not fit into the field.
+            /// If the number does not fit the field. The text is phrased to follow the value in a
+            /// message.
             pub fn set(&mut self, setting: &Setting, number: i64) -> Result<(), String> {
                 match setting.name {
                     $(stringify!($name) => self.$name = Some(field(setting, number)?),)*
@@ -37,7 +38,7 @@ fn field<T: Field>(setting: &Setting, number: i64) -> Result<T, String> {
     T::from_number(number).ok_or_else(|| setting.form.out_of_range())
 }
 
-/// The types that the fields have.
+/// The field types of `TopicConfig`.
 trait Field: Sized {
     fn from_number(number: i64) -> Option<Self>;
 }

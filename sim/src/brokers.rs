@@ -1,4 +1,4 @@
-//! Several brokers, or one: which of their processes leads, and what each hears of it.
+//! Leadership among the simulated broker processes, and the metadata that each one sees.
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::sim::{SimDisk, Survival};
@@ -9,7 +9,8 @@ use crate::process::Running;
 use crate::simulation::{ProcessId, Simulation};
 
 impl Simulation {
-    /// A process that has just started takes the objects over, as soon as the store answers.
+    /// Makes a newly started process claim ownership of the objects, retrying until the store
+    /// responds.
     pub(crate) fn take_over(&mut self, running: &Running) {
         let Running {
             id,
@@ -34,7 +35,7 @@ impl Simulation {
         });
     }
 
-    /// What a process that starts is told of the brokers.
+    /// Returns the cluster membership that a starting process receives.
     fn members_for(&self, own: Owner) -> Option<Members> {
         match self.settings.brokers {
             1 => Some(Members::alone()),
@@ -45,8 +46,8 @@ impl Simulation {
         }
     }
 
-    /// A process hears what the metadata say, unless it is cut off from the quorum. A broker that is alone has them itself,
-    /// and so has a copy of it.
+    /// Delivers the current metadata to a process, unless it is partitioned from the quorum. A
+    /// standalone broker, or a copy of one, holds the metadata itself.
     pub(crate) fn hear(&mut self, id: ProcessId) {
         let (now_ms, head) = (self.world.now_ms(), self.metadata.head());
         let is_deleted = self.metadata.epoch().is_none();
@@ -71,7 +72,7 @@ impl Simulation {
                 process.head = head;
                 confirmed_ms = now_ms;
                 if process.is_deposed {
-                    // From now on it follows, and may lead again.
+                    // From now on it is a follower, and may be elected again.
                     process.has_heard = true;
                     let (own, running) = (process.running.own, process.running.clone());
                     self.following.insert(own.broker, running);
@@ -83,7 +84,8 @@ impl Simulation {
         process.running.fence.follow(process.members.clone());
     }
 
-    /// Another process takes over from the disk as it is now, of the same broker or of another one; the old one goes on.
+    /// Elects a new process, of the same or another broker, on a copy of the current disk. The old
+    /// leader keeps running.
     pub(crate) fn depose_leader(&mut self) {
         let Some(leader) = self.leader.take() else {
             return;
@@ -110,7 +112,7 @@ impl Simulation {
         });
     }
 
-    /// Ends the leader's process; another one takes over with what the disk has.
+    /// Stops the leader's process. Another one takes over from what survives on the disk.
     pub(crate) fn stop_leader(&mut self, fault: Fault) {
         let Some(leader) = self.leader else { return };
         let own = self
@@ -121,7 +123,7 @@ impl Simulation {
             return;
         };
         self.end_process(process.running.id);
-        // What it did as an earlier leader ends with it.
+        // Its tasks from earlier leaderships stop with it.
         let is_same = |other: &Owner| Some(*other) == own;
         let others = self.processes.iter();
         let others = others.filter(|(_, process)| is_same(&process.running.own));
@@ -145,8 +147,8 @@ impl Simulation {
         }
     }
 
-    /// Behind `old` another process leads: of the same broker, which has started again, or of another one, which may have
-    /// run all the time and led before.
+    /// Elects a successor to `old`: the same broker after a restart, or another one, which may have
+    /// kept running and led before.
     fn elect(&mut self, old: Owner, disk: SimDisk) {
         let brokers = self.settings.brokers;
         let broker = self
@@ -162,7 +164,7 @@ impl Simulation {
         }
     }
 
-    /// The quorum has another process for the broker, and hears these no more.
+    /// Cuts a broker's existing processes off from the quorum, which has registered a new one.
     pub(crate) fn silence(&mut self, broker: u32) {
         self.following.remove(&broker);
         for process in self.processes.values_mut() {

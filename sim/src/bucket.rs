@@ -1,7 +1,7 @@
-//! A simulated object store: what is in it, and the requests that reach it.
+//! A simulated object store: its contents and the requests that reach it.
 //!
-//! A request is a message: it arrives some time after it was sent, in any order with others, and it arrives even if its
-//! sender has died. What a caller is told and what happened are two things.
+//! Requests arrive after a delay, in any order, and even if the sender has died. The response that
+//! a caller sees may differ from what happened.
 
 mod client;
 
@@ -14,42 +14,39 @@ use std::ops::Range;
 use bytes::Bytes;
 use headwater_tier::{Listed, ObjectMeta, StoreError, StoreErrorKind};
 
-/// How far the store's clock is ahead of the world's.
+/// Offset of the store's clock from the world's.
 const CLOCK_AHEAD_MS: u64 = 1_600_000_000_000;
 
-/// An object.
 #[derive(Clone, Debug)]
 pub struct Object {
-    /// What is stored.
     pub bytes: Bytes,
-    /// When, by the world's clock.
+    /// Write time, by the world's clock.
     pub written_ms: u64,
 }
 
-/// What is in the store.
+/// The contents of the store.
 #[derive(Default)]
 pub struct Bucket {
     objects: BTreeMap<String, Object>,
-    /// What was deleted, and when: a listing may still have it.
+    /// Deleted objects with their deletion times. A stale listing may still include them.
     ghosts: BTreeMap<String, (Object, u64)>,
-    /// Keys that something was streamed to, ever.
+    /// Every key that an upload was ever streamed to.
     created: BTreeSet<String>,
-    /// Bytes that came back otherwise than they are stored, by key.
+    /// Number of reads corrupted in transit, by key.
     transient: BTreeMap<String, u64>,
 }
 
 impl Bucket {
-    /// An object as it is, past all faults.
+    /// Returns an object, bypassing fault injection.
     pub fn get(&self, key: &str) -> Option<&Object> {
         self.objects.get(key)
     }
 
-    /// Everything there is.
     pub fn objects(&self) -> impl Iterator<Item = (&String, &Object)> {
         self.objects.iter()
     }
 
-    /// How often a read of this object was falsified on its way.
+    /// Returns how many reads of this object were corrupted in transit.
     pub fn falsified(&self, key: &str) -> u64 {
         self.transient.get(key).copied().unwrap_or_default()
     }
@@ -58,12 +55,12 @@ impl Bucket {
         *self.transient.entry(key.to_owned()).or_default() += 1;
     }
 
-    /// Whether a key is streamed to for the first time.
+    /// Records a streamed upload, and returns whether it is the first to this key.
     pub(crate) fn is_new_key(&mut self, key: &str) -> bool {
         self.created.insert(key.to_owned())
     }
 
-    /// Changes or takes away an object behind everybody's back.
+    /// Silently replaces or removes an object.
     pub fn damage(&mut self, key: &str, bytes: Option<Bytes>) {
         match (bytes, self.objects.get_mut(key)) {
             (Some(bytes), Some(object)) => object.bytes = bytes,
@@ -107,7 +104,7 @@ impl Bucket {
         self.find("stat", key).map(meta)
     }
 
-    /// A listing as of `lag_ms` ago.
+    /// Returns a listing as of `lag_ms` ago.
     pub(crate) fn list(
         &self,
         prefix: &str,
@@ -135,7 +132,7 @@ impl Bucket {
             .collect()
     }
 
-    /// Deletes; whether there was something.
+    /// Deletes an object, and returns whether it existed.
     pub(crate) fn delete(&mut self, key: &str, now_ms: u64) -> bool {
         let Some(object) = self.objects.remove(key) else {
             return false;

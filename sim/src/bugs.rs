@@ -1,8 +1,8 @@
-//! Bugs that can be planted, by name.
+//! The tier and log bugs that can be planted.
 
 use headwater_log::planted::Bug;
 
-/// Every bug, by the name of the command line.
+/// Every bug with its command-line name.
 pub const BUGS: &[(&str, Bug)] = &[
     ("drop-before-head", Bug::DropBeforeHead),
     ("skip-verify", Bug::SkipVerify),

@@ -1,4 +1,4 @@
-//! What must always hold, looked at whenever something changes.
+//! Invariants, checked on every change.
 
 mod heads;
 mod history;
@@ -17,35 +17,34 @@ use crate::simulation::{ProcessId, Simulation};
 use heads::Named;
 use history::History;
 
-/// What is known to be true, past everything that can fail.
+/// The ground truth, unaffected by faults.
 pub(crate) struct Check {
     pub(crate) key: PartitionKey,
     pub(crate) cluster: Uuid,
     pub(crate) grace_ms: u64,
-    /// Every committed batch, ever.
+    /// Every batch ever committed.
     pub(crate) history: History,
-    /// What each head names that still counts.
+    /// The objects referenced by the current head and those within the grace period.
     pub(crate) named: BTreeMap<u64, Named>,
     pub(crate) head: Option<Head>,
-    /// Heads that were replaced, and when.
+    /// Replaced heads, with the time of replacement.
     pub(crate) replaced: VecDeque<(u64, u64)>,
-    /// Uploads whose object was held against the history.
+    /// Uploads whose object was verified against the history.
     pub(crate) verified: BTreeSet<Uuid>,
-    /// Objects that were damaged behind everybody's back.
+    /// Objects that the simulator has silently damaged.
     pub(crate) damaged: BTreeSet<String>,
     pub(crate) is_deleted: bool,
-    /// From when on nothing of the cluster may be deleted or committed.
+    /// Time from which none of the cluster's objects may be deleted or committed.
     pub(crate) fenced_from_ms: Option<u64>,
     log_start: Offset,
     local_start: Offset,
-    /// A log start that outlives every crash.
+    /// The log start that must survive any crash.
     durable_start: Offset,
-    /// What outlives every crash of the records.
+    /// The end of the records that must survive any crash.
     durable_end: Offset,
 }
 
 impl Check {
-    /// Nothing is there yet.
     pub(crate) fn new(key: PartitionKey, cluster: Uuid, grace_ms: u64) -> Check {
         Check {
             key,
@@ -66,17 +65,17 @@ impl Check {
         }
     }
 
-    /// The log start as the leader has it.
+    /// Returns the leader's log start.
     pub(crate) fn log_start(&self) -> Offset {
         self.log_start
     }
 
-    /// A log start has been made durable.
+    /// Records that a log start is durable.
     pub(crate) fn start_is_durable(&mut self, start: Offset) {
         self.durable_start = self.durable_start.max(start);
     }
 
-    /// A new process has recovered the log: nothing durable is missing.
+    /// Checks that a newly recovered log lacks nothing durable.
     pub(crate) fn recovered(&mut self, log: &Log) -> Result<(), String> {
         if log.end() < self.durable_end {
             return Err(format!(
@@ -97,7 +96,7 @@ impl Check {
         self.covered(log)
     }
 
-    /// A batch was acknowledged: it is what was sent, where it was said to be.
+    /// Checks that an acknowledged batch is stored unchanged at the reported offset.
     pub(crate) fn acked(
         &self,
         appended: Appended,
@@ -114,7 +113,7 @@ impl Check {
         }
     }
 
-    /// The leader's replica after a turn.
+    /// Checks the leader's replica after a step.
     fn observe(&mut self, replica: &Replica, bucket: &Bucket) -> Result<(), String> {
         let log = replica.log();
         self.history.follow(log, replica.high_watermark())?;
@@ -142,7 +141,7 @@ impl Check {
         Ok(())
     }
 
-    /// Everything from the log start on is on the disk or in the tier.
+    /// Checks that everything from the log start on is on disk or in the tier.
     fn covered(&self, log: &Log) -> Result<(), String> {
         let (start, local) = (log.log_start(), log.local_start());
         let in_tier = |head: Head| head.start <= start && local <= head.end;
@@ -155,7 +154,7 @@ impl Check {
         ))
     }
 
-    /// Retention moves the log start: only over what the policy lets go.
+    /// Checks that retention only moves the log start as far as the policy allows.
     pub(crate) fn retained(&self, job: &RetainJob, start: Offset) -> Result<(), String> {
         let kept_bytes = self.history.bytes_from(start);
         if job.retention.bytes.is_some_and(|kept| kept_bytes >= kept) {
@@ -183,7 +182,7 @@ impl Check {
 }
 
 impl Simulation {
-    /// Looks at a process after its turn.
+    /// Checks a process after its step.
     pub(crate) fn observe(&mut self, id: ProcessId) {
         let Some(process) = self.processes.get(&id) else {
             return;

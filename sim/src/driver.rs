@@ -1,6 +1,8 @@
-//! What the broker's shell does for the tier: asks for plans, runs what they say, and brings the results back.
+//! Stands in for the broker's tier driver: requests plans, runs their actions and reports the
+//! results.
 //!
-//! One rule of it is part of why the tier is safe: a process plans only once it has taken the cluster's objects over.
+//! The tier's safety depends on one rule here: a process plans only after it has claimed ownership
+//! of the cluster's objects.
 
 use async_trait::async_trait;
 use headwater_core::replica::Input;
@@ -13,11 +15,11 @@ use crate::process::Running;
 use crate::simulation::{ProcessId, Simulation};
 use crate::world::World;
 
-/// How much of a segment is read at once.
+/// Size of one segment read.
 const PIECE_BYTES: usize = 300;
 
 impl Simulation {
-    /// Time passes in a process.
+    /// Ticks a process.
     pub(crate) fn tick(&mut self, id: ProcessId) {
         self.hear(id);
         let process = self.processes.get(&id);
@@ -200,7 +202,7 @@ impl Simulation {
         }
     }
 
-    /// A proposal has reached the metadata.
+    /// Handles a proposal that has reached the metadata.
     fn commit(&mut self, id: ProcessId, proposal: &Proposal) -> Result<(), String> {
         let before = self.metadata.head();
         let epoch = self.metadata.epoch();
@@ -229,7 +231,8 @@ impl Simulation {
             let tiered = self.tiered(proposal.head);
             let delay_ms = self.world.draw(|rng| rng.below(100));
             self.later(leader, delay_ms, move |simulation| {
-                // First the readers': what goes locally is looked for there.
+                // Update the readers' head first, since they will look in the tier for what is
+                // dropped locally.
                 let head = simulation.metadata.head();
                 if let Some(process) = simulation.processes.get_mut(&leader)
                     && !process.is_deposed
@@ -243,7 +246,7 @@ impl Simulation {
     }
 }
 
-/// Sends a head to the metadata and waits for the answer.
+/// Proposes a head to the metadata and waits for the response.
 async fn propose(world: &World, id: ProcessId, proposal: Proposal) -> Result<(), String> {
     let chance = world.weather().head_lost / 3;
     let there_ms = world.draw(|rng| rng.within(1, 300));

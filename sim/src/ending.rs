@@ -1,4 +1,4 @@
-//! How a run ends: faults stop, time passes, and then nothing is missing and nothing is left over.
+//! The end of a run: faults stop, time passes, and then nothing may be missing or left over.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,15 +8,15 @@ use headwater_tier::{Depth, Entry, FenceWatch, Owner, Problem, Tier};
 use crate::bucket::BucketClient;
 use crate::simulation::{ProcessId, Simulation};
 
-/// The process that nobody started: for what is done by hand.
+/// A process id for actions that an operator performs by hand.
 const NOBODY: ProcessId = ProcessId(u64::MAX);
 
-/// How long it may take until all has come right, in virtual time.
+/// Deadline for the system to settle, in virtual time.
 const SETTLE_MS_MAX: u64 = 4 * 3_600_000;
 const LOOK_INTERVAL_MS: u64 = 120_000;
 
 impl Simulation {
-    /// Lets a run come to its end.
+    /// Ends a run in one of several ways.
     pub fn end(&mut self) {
         match self.world.draw(|rng| rng.below(8)) {
             0 => self.end_by_fence(),
@@ -25,13 +25,14 @@ impl Simulation {
         }
     }
 
-    /// Lets so much time pass, or less if something is found.
+    /// Advances the time by `ms`, stopping early on a failure.
     pub(crate) fn run_for(&mut self, ms: u64) {
         let until_ms = self.world.now_ms() + ms;
         self.run_until(until_ms);
     }
 
-    /// No faults any more, one leader, and a few more records so that a head follows that is above every attempt.
+    /// Stops all faults and leaves one leader. A few more records follow, so that a head above
+    /// every earlier attempt gets committed.
     fn calm(&mut self) {
         self.is_calm = true;
         self.world.change_weather(crate::faults::Weather::clear);
@@ -52,7 +53,7 @@ impl Simulation {
             process.deaf_until_ms = process.deaf_until_ms.min(now_ms);
         }
         self.configure();
-        // Whoever was about to start has started, and the first segment rolls.
+        // Long enough for pending processes to start and for the first segment to roll.
         self.run_for(400_000);
         self.is_quiet = true;
     }
@@ -73,7 +74,7 @@ impl Simulation {
         self.fail(format!("hours after the last fault {left}"));
     }
 
-    /// What still has to happen.
+    /// Describes the work that is still outstanding, if any.
     pub(crate) fn unsettled(&self) -> Option<String> {
         let process = self.leader.and_then(|leader| self.processes.get(&leader));
         let Some(process) = process else {
@@ -114,7 +115,7 @@ impl Simulation {
         }
     }
 
-    /// Reads all there is, and verifies every object.
+    /// Reads all records and verifies every object.
     pub(crate) fn look_at_everything(&mut self) {
         let Some(leader) = self.leader else { return };
         let head = self.metadata.head();
@@ -163,7 +164,7 @@ impl Simulation {
         }
     }
 
-    /// Another cluster takes the objects over: from a minute later on this one touches nothing.
+    /// Another cluster fences this one, which must touch no object from a minute later on.
     fn end_by_fence(&mut self) {
         let other = self.world.draw(|rng| rng.uuid());
         let cluster = self.metadata.cluster();
@@ -180,7 +181,7 @@ impl Simulation {
             }
             world
                 .ask(0, |simulation| {
-                    // Ten minutes are waited; what was on its way arrives within one.
+                    // An operator waits ten minutes; requests in flight arrive within one.
                     let from_ms =
                         simulation.world.now_ms() + 2 * headwater_tier::limits::FENCE_AGE_MS_MAX;
                     simulation.check.fenced_from_ms = Some(from_ms);
@@ -191,7 +192,7 @@ impl Simulation {
         self.run_for(3_600_000);
     }
 
-    /// The topic is deleted, with all that happens meanwhile.
+    /// Deletes the topic while activity continues.
     fn end_by_deletion(&mut self) {
         (self.is_calm, self.is_quiet) = (true, true);
         self.metadata.delete_topic();
@@ -235,7 +236,8 @@ impl Simulation {
     }
 }
 
-/// What the shell does for a deleted topic: until its prefix is empty, and once more after the grace.
+/// Deletes a topic's objects as the broker does: until its prefix is empty, and again after the
+/// grace period.
 async fn delete_all(
     tier: &Tier,
     fence: &FenceWatch,
@@ -267,7 +269,7 @@ async fn delete_all(
             Ok(0) => {
                 empty_since_ms.get_or_insert(now_ms);
             }
-            // A listing that lags shows again what is gone; what counts is that nothing new comes.
+            // A stale listing may show deleted objects again. Only the absence of new ones matters.
             Ok(_) | Err(_) => empty_since_ms = None,
         }
         world.sleep(20_000).await;

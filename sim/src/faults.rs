@@ -1,4 +1,4 @@
-//! Faults: how often each may strike in a run, and how often it did, counted at the victim.
+//! Faults: their probabilities in a run, and how often each was injected, counted at its target.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,79 +7,79 @@ use clap::ValueEnum;
 
 use crate::rng::Rng;
 
-/// Everything that can go wrong.
+/// All injectable faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Fault {
     /// A request to the store failed and had no effect.
     ErrorBefore,
-    /// A request to the store had its effect, and its answer got lost.
+    /// A request to the store took effect, but its response was lost.
     AnswerLost,
-    /// A request to the store failed, and had its effect long after.
+    /// A request to the store failed, but took effect much later.
     LateEffect,
-    /// The store asked for fewer requests.
+    /// The store throttled a request.
     Throttled,
-    /// A request to the store took long.
+    /// A request to the store was slow.
     Slow,
-    /// The store was away, for up to an hour or to the end of all faults.
+    /// The store was unavailable, for up to an hour or until faults stop.
     Outage,
-    /// An object of which a part alone became visible.
+    /// Only part of an object became visible.
     HalfObject,
-    /// An object that was stored otherwise than it was sent.
+    /// An object was corrupted while it was written.
     CorruptWrite,
-    /// Bytes that came back otherwise than they are stored, once.
+    /// One read returned corrupted bytes.
     CorruptRead,
-    /// A listing as of some time ago.
+    /// A listing was stale.
     StaleList,
-    /// An object that was deleted by nobody of us.
+    /// An object was deleted externally.
     ObjectLost,
-    /// An object of which bytes changed long after.
+    /// A stored object's bytes changed later.
     ObjectAltered,
-    /// An object of which the end went long after.
+    /// A stored object was truncated later.
     ObjectCut,
-    /// The metadata judged a head, and nobody heard of it.
+    /// The metadata decided on a head, but the response was lost.
     HeadAnswerLost,
-    /// A head reached the metadata after its proposer had given it up.
+    /// A head reached the metadata after its proposer had timed out.
     HeadLate,
     /// A head never reached the metadata.
     HeadLost,
-    /// The metadata refused a head.
+    /// The metadata rejected a head.
     HeadRefused,
-    /// The power of a leader's machine failed.
+    /// A leader's machine lost power.
     PowerLoss,
     /// A leader's process was killed.
     Kill,
-    /// A leader was replaced and went on without knowing.
+    /// A leader was deposed and continued without knowing it.
     Deposed,
-    /// Another broker was made the leader.
+    /// Another broker was elected leader.
     Elected,
-    /// A broker heard nothing of the metadata for up to two minutes.
+    /// A broker received no metadata updates for up to two minutes.
     MetadataLate,
-    /// A process stood still.
+    /// A process was paused.
     Frozen,
-    /// The local disk counted as full.
+    /// The local disk was reported as full.
     DiskFull,
-    /// The wall clock counted as wrong.
+    /// The wall clock was reported as suspect.
     ClockSuspect,
 }
 
-/// How often each fault struck.
+/// The number of injections of each fault.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Faults(BTreeMap<Fault, u64>);
 
 impl Faults {
-    /// One has struck.
+    /// Counts one injection.
     pub fn count(&mut self, fault: Fault) {
         *self.0.entry(fault).or_default() += 1;
     }
 
-    /// Adds those of another run.
+    /// Adds the counts of another run.
     pub fn add(&mut self, other: &Faults) {
         for (&fault, count) in &other.0 {
             *self.0.entry(fault).or_default() += count;
         }
     }
 
-    /// Whether anything was ever falsified, on its way or where it lay.
+    /// Whether any data was corrupted or lost, in transit or at rest.
     pub fn any_damage(&self) -> bool {
         let kinds = [
             Fault::CorruptRead,
@@ -90,12 +90,12 @@ impl Faults {
         kinds.iter().any(|&fault| self.of(fault) > 0)
     }
 
-    /// How often a fault struck.
+    /// Returns how often a fault was injected.
     pub fn of(&self, fault: Fault) -> u64 {
         self.0.get(&fault).copied().unwrap_or_default()
     }
 
-    /// Those that never struck.
+    /// Returns the faults that were never injected.
     pub fn missing(&self) -> Vec<Fault> {
         let all = Fault::value_variants().iter().copied();
         all.filter(|&fault| self.of(fault) == 0).collect()
@@ -111,8 +111,8 @@ impl fmt::Display for Faults {
     }
 }
 
-/// How likely each fault is in one run, in 1,000 requests. Each run has another mix: a fault that is always there hides
-/// what only shows without it.
+/// The probability of each fault in one run, per 1,000 requests. Each run has a different mix,
+/// because a fault that is always present hides bugs that only show without it.
 #[derive(Clone, Debug, Default)]
 pub struct Weather {
     /// [`Fault::ErrorBefore`].
@@ -135,12 +135,12 @@ pub struct Weather {
     pub stale_list: u64,
     /// [`Fault::HeadAnswerLost`], [`Fault::HeadLate`] and [`Fault::HeadLost`].
     pub head_lost: u64,
-    /// Until when nothing gets through, in virtual milliseconds.
+    /// End of the current outage, in virtual milliseconds.
     pub outage_until_ms: u64,
 }
 
 impl Weather {
-    /// Draws a run's mix.
+    /// Draws a random mix for a run.
     pub fn draw(rng: &mut Rng) -> Weather {
         let mut rate = |most: u64| match rng.below(2) {
             0 => 0,
@@ -161,7 +161,7 @@ impl Weather {
         }
     }
 
-    /// No faults any more.
+    /// Disables all faults.
     pub fn clear(&mut self) {
         *self = Weather::default();
     }

@@ -1,5 +1,6 @@
-//! A leader is cut off from the quorum, and another broker, which has run all the time, leads behind it: nothing in the
-//! store tells the old one, and only the quorum's silence keeps it from deleting what its successor has put.
+//! A leader is partitioned from the quorum, and another broker that was already running succeeds
+//! it. Nothing in the store notifies the old leader, so only its expired lease keeps it from
+//! deleting its successor's objects.
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::sim::Survival;
@@ -7,7 +8,7 @@ use headwater_log::sim::Survival;
 use crate::faults::Weather;
 use crate::simulation::Simulation;
 
-/// So long both go on, each with its sweeps.
+/// Time for which both leaders keep running, each with its own garbage collection.
 const BOTH_MS: u64 = 1_800_000;
 
 fn cut_off(seed: u64, bug: Option<Bug>) -> Option<String> {

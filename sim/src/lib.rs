@@ -1,7 +1,9 @@
-//! The simulator: brokers, disks, an object store and clients in one process, in virtual time, from one seed.
+//! The simulator: brokers, disks, an object store and clients in one process, in virtual time, from
+//! one seed.
 //!
-//! It runs the code of `broker/tier`, `broker/core` and `broker/log` as it is; simulated are the disk, the object store,
-//! the clock, and what the async shell does between them. `README.md` says how to run a seed and how to add a fault.
+//! It runs the production code of `broker/tier`, `broker/core` and `broker/log`. The disk, the
+//! object store, the clock and the async shell between them are simulated. `README.md` explains how
+//! to run a seed and add a fault.
 
 mod brokers;
 pub mod bucket;

@@ -1,4 +1,4 @@
-//! Runs seeds of the simulator and says what it found.
+//! Runs the simulator on a range of seeds and reports the failures.
 #![expect(clippy::print_stdout, reason = "a program for a terminal")]
 
 use std::ops::ControlFlow;
@@ -10,20 +10,20 @@ use clap::Parser;
 use headwater_sim::faults::{Fault, Faults};
 use headwater_sim::{bugs, cluster, groups, run, seeds};
 
-/// Simulates a broker's tier with faults from seeds.
+/// Simulates a broker's tier under seeded fault injection.
 #[derive(Parser)]
 #[command(name = "headwater-sim")]
 struct Args {
-    /// How many seeds to run.
+    /// Number of seeds to run.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
-    /// Run this seed alone.
+    /// Run only this seed.
     #[arg(long)]
     seed: Option<u64>,
     /// The first seed.
     #[arg(long, default_value_t = 1)]
     first: u64,
-    /// Print what happened.
+    /// Print the event trace.
     #[arg(long)]
     trace: bool,
     /// Plant this bug.
@@ -32,18 +32,18 @@ struct Args {
     /// Print the bugs that can be planted.
     #[arg(long)]
     list_bugs: bool,
-    /// Simulate groups, not the tier.
+    /// Simulate consumer groups instead of the tier.
     #[arg(long)]
     groups: bool,
     /// Simulate whole clusters.
     #[arg(long)]
     cluster: bool,
-    /// Threads.
+    /// Number of threads.
     #[arg(long)]
     threads: Option<usize>,
 }
 
-/// In so many seeds every fault strikes.
+/// Every fault must occur within this many seeds.
 const SEEDS_WITH_ALL_FAULTS: u64 = 1_000;
 
 #[derive(Default)]
@@ -96,7 +96,8 @@ fn main() -> anyhow::Result<ExitCode> {
             println!("seed {seed}: {failure}");
             totals.failed.push((seed, failure));
         }
-        // A planted bug is found once; others may be several.
+        // Stop at the first failure for a planted bug. Otherwise collect several, which may have
+        // different causes.
         let enough = if bug.is_some() { 1 } else { 10 };
         match totals.failed.len() >= enough {
             true => ControlFlow::Break(()),
@@ -135,7 +136,8 @@ fn report(args: &Args, count: u64, totals: &Totals, seconds: f64) -> ExitCode {
     }
 }
 
-/// Faults that had to strike and did not. What ended early, or has a bug, or few seeds, owes none.
+/// Returns the faults that should have been injected but were not. Empty for a run with failures, a
+/// planted bug or too few seeds.
 fn missing(args: &Args, count: u64, totals: &Totals) -> Vec<Fault> {
     let ran_through = args.bug.is_none() && totals.failed.is_empty();
     match ran_through && count >= SEEDS_WITH_ALL_FAULTS {

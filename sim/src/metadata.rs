@@ -1,4 +1,4 @@
-//! The cluster's metadata: the real image, and commands that reach it.
+//! The cluster's metadata: the real image and the commands applied to it.
 
 use std::collections::BTreeMap;
 
@@ -16,8 +16,9 @@ use uuid::Uuid;
 
 use crate::world::World;
 
-/// The metadata of a cluster with one topic of one partition. The image has one broker, which stands for whichever leads:
-/// it registers for each leadership. The brokers of the simulation are known here alone.
+/// Metadata of a cluster with one single-partition topic. The image has a single broker that
+/// represents the current leader and re-registers for each leadership. The simulated brokers are
+/// tracked only in this struct.
 pub(crate) struct Metadata {
     image: Image,
     cluster: ClusterId,
@@ -25,12 +26,12 @@ pub(crate) struct Metadata {
     topic: TopicId,
     broker: BrokerId,
     incarnations: Vec<IncarnationId>,
-    /// Epochs under which brokers are registered.
+    /// Registration epochs by broker.
     registered: BTreeMap<u32, u64>,
 }
 
 impl Metadata {
-    /// A new cluster; none of its brokers has registered yet.
+    /// Creates a cluster in which no broker has registered yet.
     pub(crate) fn new(world: &World) -> Metadata {
         let (cluster, storage, topic) = world.draw(|rng| (rng.uuid(), rng.uuid(), rng.uuid()));
         let mut metadata = Metadata {
@@ -66,19 +67,17 @@ impl Metadata {
         applied.unwrap_or_else(|refused| panic!("{command:?}: {refused}"))
     }
 
-    /// The cluster's id.
     pub(crate) fn cluster(&self) -> Uuid {
         self.cluster.0
     }
 
-    /// The partition.
     pub(crate) fn key(&self) -> PartitionKey {
         self.topic.partition(PartitionIdx(0))
     }
 
-    /// A process of a broker has started: from now on it is the broker, under the epoch that is returned.
+    /// Registers a new process of a broker, superseding earlier ones. Returns its epoch.
     pub(crate) fn register(&mut self, broker: u32) -> u64 {
-        // Any change will do: an epoch is a revision.
+        // Any command works, because an epoch is a metadata revision.
         self.apply(&Command::AllocateProducerIds(AllocateProducerIds {
             count: 1,
         }));
@@ -87,12 +86,12 @@ impl Metadata {
         epoch
     }
 
-    /// Whether this process is the broker that it says it is.
+    /// Returns whether this process is the broker's current registration.
     pub(crate) fn is_registered(&self, own: Owner) -> bool {
         self.registered.get(&own.broker) == Some(&own.epoch)
     }
 
-    /// The brokers, as one of them knows them that has heard all at this time.
+    /// Returns the membership as seen by a broker that was up to date at `confirmed_ms`.
     pub(crate) fn members(&self, confirmed_ms: u64) -> Members {
         Members {
             confirmed_ms,
@@ -102,7 +101,7 @@ impl Metadata {
         }
     }
 
-    /// Another leadership begins.
+    /// Starts a new leader epoch.
     pub(crate) fn elect(&mut self, world: &World) {
         self.incarnations
             .push(IncarnationId(world.draw(|rng| rng.uuid())));
@@ -121,14 +120,14 @@ impl Metadata {
         }));
     }
 
-    /// The epoch of the present leadership; `None` once the topic is deleted.
+    /// Returns the current leader epoch, or `None` once the topic is deleted.
     pub(crate) fn epoch(&self) -> Option<LeaderEpoch> {
         self.image
             .partition(self.key())
             .map(|partition| partition.leader_epoch)
     }
 
-    /// The head of the partition.
+    /// Returns the partition's committed tier head.
     pub(crate) fn head(&self) -> Option<Head> {
         let head = self.image.partition(self.key())?.tier?;
         Some(Head {
@@ -139,7 +138,7 @@ impl Metadata {
         })
     }
 
-    /// Judges a head; why it was refused, if it was.
+    /// Commits a proposed head, or returns the reason for its rejection.
     pub(crate) fn commit(&mut self, proposal: &Proposal) -> Result<(), String> {
         let Head {
             number,
@@ -170,18 +169,17 @@ impl Metadata {
         }
     }
 
-    /// Deletes the topic.
     pub(crate) fn delete_topic(&mut self) {
         let id = self.topic;
         self.apply(&Command::DeleteTopic(DeleteTopic { id, tiered: true }));
     }
 
-    /// Whether something of the deleted topic is still looked after.
+    /// Returns whether the deleted topic still awaits cleanup.
     pub(crate) fn has_tombstone(&self) -> bool {
         self.image.tombstones().next().is_some()
     }
 
-    /// Nothing of the deleted topic is left, on disk and in the tier.
+    /// Confirms that the deleted topic is gone from both the disk and the tier.
     pub(crate) fn confirm_deleted(&mut self) {
         let (id, broker) = (self.topic, self.broker);
         self.apply(&Command::ConfirmTopicDeleted { id, broker });

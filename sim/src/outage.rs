@@ -1,4 +1,5 @@
-//! The store is away for an hour: who produces, or reads what is on the disk, does not notice, and the tier catches up.
+//! A one-hour store outage does not affect producers or local reads, and the tier catches up
+//! afterwards.
 
 use headwater_log::sim::SimDisk;
 use headwater_record::Offset;
@@ -8,16 +9,16 @@ use crate::simulation::Simulation;
 
 const OUTAGE_MS: u64 = 3_600_000;
 
-/// So long what was on its way when the store went may still arrive.
+/// Time for which requests in flight at the start of the outage may still arrive.
 const UNDER_WAY_MS: u64 = 60_000;
 
-/// Within this time an append is acknowledged.
+/// Maximum time for an append to be acknowledged.
 const APPEND_MS_MAX: u64 = 3_000;
 
-/// Within this time after the outage everything is in the tier, and nothing is there that nobody names.
+/// Maximum time after the outage until everything is uploaded and no unreferenced objects remain.
 const DRAIN_MS_MAX: u64 = 3_600_000;
 
-/// One append after the other, and reads of what is on the disk.
+/// Alternates appends and local reads for `for_ms`.
 fn work(simulation: &mut Simulation, for_ms: u64) {
     for _ in 0..for_ms / APPEND_MS_MAX {
         append(simulation);
@@ -38,7 +39,8 @@ fn append(simulation: &mut Simulation) {
     assert!(simulation.check.history.end() > before, "it was refused");
 }
 
-/// Reads the oldest records that are on the disk alone, the newest, and any on the disk: from there, at once.
+/// Reads the oldest records that are only on disk, random local ones and the newest. All must be
+/// served immediately from disk.
 fn read(simulation: &Simulation) {
     let replica = &simulation.processes[&simulation.leader.unwrap()].replica;
     let (log, end) = (replica.log(), replica.high_watermark());

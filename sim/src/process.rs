@@ -1,4 +1,4 @@
-//! A process of a broker: a replica on a simulated disk, and its part of the tier.
+//! A broker process: a replica on a simulated disk, and its tier state.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -14,21 +14,21 @@ use headwater_tier::{CacheLimits, FenceWatch, Head, Members, Owner, Partition, T
 use crate::bucket::BucketClient;
 use crate::simulation::{ProcessId, Simulation};
 
-/// The wall clock at the beginning of a run.
+/// Wall clock time at the start of a run.
 pub(crate) const WALL_MS: i64 = 1_700_000_000_000;
 
-/// What a process keeps from one leadership to the next.
+/// The state that a process keeps across leaderships.
 #[derive(Clone)]
 pub(crate) struct Running {
-    /// What it does for no partition goes by this name.
+    /// Identifies the process in work that belongs to no partition.
     pub(crate) id: ProcessId,
-    /// What it owns the objects as.
+    /// The process's identity as an owner of tier objects.
     pub(crate) own: Owner,
     pub(crate) tier: Arc<Tier>,
     pub(crate) fence: Arc<FenceWatch>,
 }
 
-/// A process, as the leader that it is or was.
+/// A process in its role as the current or a former leader.
 pub(crate) struct Process {
     pub(crate) epoch: LeaderEpoch,
     pub(crate) running: Running,
@@ -36,29 +36,29 @@ pub(crate) struct Process {
     pub(crate) env: LogEnv,
     pub(crate) replica: Replica,
     pub(crate) partition: Partition,
-    /// What the metadata says, as far as this process knows.
+    /// The committed head, as last seen by this process.
     pub(crate) head: Option<Head>,
-    /// What it says of the brokers, and when that was known to be so.
+    /// The membership as last seen by this process, and when it was confirmed.
     pub(crate) members: Members,
-    /// Until then it hears nothing of the metadata.
+    /// The process receives no metadata updates until this time.
     pub(crate) deaf_until_ms: u64,
     pub(crate) frozen_until_ms: u64,
-    /// Another one leads.
+    /// Whether another process has become the leader.
     pub(crate) is_deposed: bool,
-    /// It has heard so.
+    /// Whether this process has learned that it was deposed.
     pub(crate) has_heard: bool,
-    /// To be run off the turn, in order.
+    /// Jobs to run in order, outside the replica's step.
     pub(crate) jobs: VecDeque<Job>,
     pub(crate) appends: BTreeMap<u64, Batch>,
 }
 
-/// Small, so that its blocks take turns.
+/// Small, so that journal blocks are reused.
 const JOURNAL_LIMITS: JournalLimits = JournalLimits {
     block_bytes: 256 << 10,
     files_max: 16,
 };
 
-/// What runs off the turn.
+/// Work that runs outside the replica's step.
 pub(crate) enum Job {
     Sync(SyncJob),
     Epoch(EpochJob),
@@ -75,14 +75,14 @@ impl Simulation {
         }
     }
 
-    /// Starts a process of a broker on a disk: it registers, recovers the log and leads.
+    /// Starts a broker process on a disk. It registers, recovers the log and becomes the leader.
     pub(crate) fn start_process(&mut self, broker: u32, disk: SimDisk) {
         let running = self.register(broker);
         self.lead(running, disk);
     }
 
-    /// A process of a broker has started: it registers, so that the quorum hears no earlier one any more, and takes the
-    /// objects over.
+    /// Registers a new broker process, so that the quorum ignores its predecessors, and takes
+    /// ownership of the tier objects.
     pub(crate) fn register(&mut self, broker: u32) -> Running {
         self.silence(broker);
         let id = ProcessId(self.processes_started);
@@ -108,7 +108,7 @@ impl Simulation {
         running
     }
 
-    /// A process leads from now on, with the log that a disk has.
+    /// Makes a process the leader, with the log recovered from `disk`.
     pub(crate) fn lead(&mut self, running: Running, disk: SimDisk) {
         if self.metadata.epoch().is_none() {
             return;
@@ -181,7 +181,7 @@ impl Simulation {
         self.later(id, 0, move |simulation| simulation.tick(id));
     }
 
-    /// What a replica is told of a head.
+    /// Returns the replica input that announces a head.
     pub(crate) fn tiered(&self, head: Head) -> Input {
         Input::Tiered {
             start: head.start,
@@ -190,7 +190,7 @@ impl Simulation {
         }
     }
 
-    /// A turn of a process's replica, and what follows from it.
+    /// Runs one step of a process's replica and handles its outputs.
     pub(crate) fn turn(&mut self, id: ProcessId, inputs: Vec<Input>) {
         let context = TurnContext {
             now: self.now(),
@@ -288,7 +288,7 @@ impl Simulation {
             marks
                 .write(shard, &[(key, end)])
                 .expect("marks are written");
-            // A driver syncs them with what comes next, or with a checkpoint.
+            // A real driver syncs the marks with a later write or with a checkpoint.
             if self.world.draw(|rng| rng.per_mille(700)) {
                 marks.sync(shard).expect("marks are synced");
             }

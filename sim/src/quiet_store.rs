@@ -1,4 +1,4 @@
-//! The simulated store without a simulation: no faults, no waiting. For tests of the tier by hand.
+//! The simulated store without faults or delays, for hand-written tier tests.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,7 +10,7 @@ use headwater_tier::{Listed, ObjectMeta, ObjectWriter, Store, StoreError};
 
 use crate::bucket::Bucket;
 
-/// A store in memory that does as it is told. A clone is the same store.
+/// A fault-free in-memory store. Clones share the same state.
 #[derive(Clone, Default)]
 pub struct QuietStore(Arc<Mutex<State>>);
 
@@ -26,12 +26,11 @@ impl QuietStore {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Lets time pass.
+    /// Advances the clock.
     pub fn wait(&self, ms: u64) {
         self.lock().now_ms += ms;
     }
 
-    /// The time, in milliseconds.
     pub fn now_ms(&self) -> u64 {
         self.lock().now_ms
     }
@@ -45,7 +44,6 @@ impl QuietStore {
             .collect()
     }
 
-    /// An object's bytes.
     pub fn get(&self, key: &str) -> Option<Bytes> {
         self.lock()
             .bucket
@@ -53,12 +51,12 @@ impl QuietStore {
             .map(|object| object.bytes.clone())
     }
 
-    /// Changes an object, or takes it away.
+    /// Overwrites or removes an object.
     pub fn damage(&self, key: &str, bytes: Option<Bytes>) {
         self.lock().bucket.damage(key, bytes);
     }
 
-    /// How often an object was read.
+    /// Returns the number of reads of an object.
     pub fn reads(&self, key: &str) -> u64 {
         self.lock().reads.get(key).copied().unwrap_or_default()
     }
@@ -82,7 +80,7 @@ impl Store for QuietStore {
 
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
         *self.lock().reads.entry(key.to_owned()).or_default() += 1;
-        // Others get their turn before the answer is there.
+        // Yield once, so that other tasks run before the response arrives.
         let mut waited = false;
         futures::future::poll_fn(|context| match std::mem::replace(&mut waited, true) {
             true => std::task::Poll::Ready(()),

@@ -1,4 +1,5 @@
-//! Consumers: they read from anywhere, across the border between disk and tier, and search by time.
+//! Consumers that read from random offsets, across the boundary between disk and tier, and look up
+//! timestamps.
 
 use std::sync::Arc;
 
@@ -10,7 +11,7 @@ use headwater_tier::{Head, Tier, TierError};
 use crate::simulation::{ProcessId, Simulation};
 use crate::world::World;
 
-/// What one fetch holds.
+/// The snapshot that one fetch reads from.
 struct Fetch {
     view: LogView,
     tier: Arc<Tier>,
@@ -20,7 +21,7 @@ struct Fetch {
     begun_ms: u64,
 }
 
-/// How a fetch went.
+/// The result of a fetch.
 enum Fetched {
     Slice(headwater_log::ReadSlice),
     Tier(TierError),
@@ -109,7 +110,7 @@ async fn read_on(world: &World, id: ProcessId) {
     }
 }
 
-/// What the shell does for a fetch: the disk, and the tier for what is not there.
+/// Fetches as the broker does: from the disk, and from the tier for records that are not local.
 async fn read(fetch: &Fetch, from: Offset, bytes_max: usize) -> Fetched {
     match fetch.view.read(from, fetch.high_watermark, bytes_max) {
         Ok(slice) => return Fetched::Slice(slice),
@@ -175,7 +176,8 @@ impl Simulation {
             .check
             .history
             .find_time(from.max(head.start), head.end, wanted_ms);
-        // What is damaged is passed over, so that the answer may be a later one; it is never an earlier one.
+        // Damaged objects are skipped, so the result may be a later record, but never an earlier
+        // one.
         let may_skip = self.world.faults().any_damage();
         let fits = match (found, expected) {
             (found, expected) if found == expected => true,

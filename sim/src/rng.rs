@@ -1,4 +1,4 @@
-//! The randomness of a run: all of it follows from the seed.
+//! The run's random number generator, fully determined by the seed.
 
 use uuid::Uuid;
 
@@ -7,12 +7,11 @@ use uuid::Uuid;
 pub struct Rng(u64);
 
 impl Rng {
-    /// From a seed.
     pub fn new(seed: u64) -> Rng {
         Rng(seed)
     }
 
-    /// The next number.
+    /// Returns the next 64 random bits.
     pub fn bits(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
@@ -21,22 +20,22 @@ impl Rng {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number below `bound`; 0 if that is 0.
+    /// Returns a number below `bound`, or 0 if `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         self.bits() % bound.max(1)
     }
 
-    /// A number from `low` to `high`, both included.
+    /// Returns a number in `low..=high`.
     pub fn within(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True in so many of 1,000 cases.
+    /// Returns true with a probability of `chance` in 1,000.
     pub fn per_mille(&mut self, chance: u64) -> bool {
         self.below(1_000) < chance
     }
 
-    /// Never the same twice, for all that a run can tell.
+    /// Returns a UUID that is, in practice, unique within a run.
     pub fn uuid(&mut self) -> Uuid {
         let bits = u128::from(self.bits()) << 64 | u128::from(self.bits());
         uuid::Builder::from_random_bytes(bits.to_be_bytes()).into_uuid()

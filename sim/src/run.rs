@@ -8,27 +8,25 @@ use crate::faults::Faults;
 use crate::simulation::Simulation;
 use crate::trace::Trace;
 
-/// How long chaos lasts, in virtual milliseconds.
+/// Maximum duration of the chaos phase, in virtual milliseconds.
 const CHAOS_MS: u64 = 2_400_000;
 
-/// How a run went.
+/// The result of a run.
 #[derive(Debug)]
 pub struct Outcome {
-    /// The seed.
     pub seed: u64,
-    /// What was found that must not be, if anything was.
+    /// The first invariant violation, if any.
     pub failure: Option<String>,
-    /// Faults that struck.
+    /// The injected faults.
     pub faults: Faults,
-    /// Events.
+    /// Number of events.
     pub steps: u64,
-    /// Virtual milliseconds.
     pub virtual_ms: u64,
-    /// What happened.
+    /// The event trace.
     pub trace: Trace,
 }
 
-/// Runs a seed, with a bug if one is to be planted. A panic is a finding like any other.
+/// Runs a seed, optionally with a planted bug. A panic counts as a failure.
 pub fn run(seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
     planted::plant(bug);
     let mut simulation = Simulation::new(seed, keep_trace);

@@ -1,4 +1,5 @@
-//! What happens in a run: producers, consumers, chaos; then quiet, in which all must come right.
+//! The scenario of a run: producers, consumers and chaos, followed by a quiet phase in which
+//! everything must converge.
 
 use bytes::Bytes;
 use headwater_core::replica::{Acks, Append, DuplicateIf, Input, PipelinePosition, Ticket};
@@ -8,11 +9,11 @@ use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 use crate::faults::Fault;
 use crate::simulation::{ProcessId, Simulation};
 
-/// Timestamps of records begin about here.
+/// Approximate base of record timestamps.
 pub(crate) const TIMESTAMP_MS: i64 = 1_600_000_000_000;
 
 impl Simulation {
-    /// Starts everything.
+    /// Starts the brokers, producers, consumers and chaos.
     pub fn begin(&mut self) {
         let seed = self.world.draw(|rng| rng.bits());
         for broker in 2..=self.settings.brokers {
@@ -29,7 +30,8 @@ impl Simulation {
         if self.is_quiet {
             return;
         }
-        // One that was deposed and does not know goes on taking records, too; nobody hears of them.
+        // A deposed leader that does not know it yet also keeps accepting records, which are never
+        // acknowledged.
         let leading = self
             .processes
             .iter()
@@ -121,7 +123,7 @@ impl Simulation {
         self.world.after(pause_ms, Simulation::chaos);
     }
 
-    /// The leader stands still, perhaps for so long that another one takes over.
+    /// Freezes the leader, possibly long enough for another broker to take over.
     fn freeze(&mut self, process: Option<ProcessId>) {
         let Some(leader) = process.filter(|_| process == self.leader) else {
             return;
@@ -151,7 +153,8 @@ impl Simulation {
         }
     }
 
-    /// A sweep begins: a good moment to stand still.
+    /// Randomly freezes a process that is starting a garbage collection, when a pause is most
+    /// dangerous.
     pub(crate) fn perhaps_freeze(&mut self, process: ProcessId) {
         if !self.is_calm && self.world.draw(|rng| rng.per_mille(50)) {
             let after_ms = self.world.draw(|rng| rng.below(300));
@@ -171,7 +174,7 @@ impl Simulation {
         self.take_store_away(for_ms);
     }
 
-    /// From now on nothing gets through to the store, for so long.
+    /// Makes the store unreachable for `for_ms`.
     pub(crate) fn take_store_away(&self, for_ms: u64) {
         let until_ms = self.world.now_ms() + for_ms;
         self.world.struck(Fault::Outage);
@@ -186,7 +189,7 @@ impl Simulation {
         self.configure();
     }
 
-    /// Tells the leader what the topic is set to.
+    /// Sends the topic's settings to the leader.
     pub(crate) fn configure(&mut self) {
         let config = self.settings.replica();
         let settings = format!("{:?}", self.settings);

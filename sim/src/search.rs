@@ -1,13 +1,14 @@
-//! The search for a seed that shows a planted bug.
+//! Searches for a seed that exposes a planted bug.
 
 use std::collections::BTreeSet;
 
 use headwater_log::planted::Bug;
 
-/// Within so many seeds every planted bug is found.
+/// Every planted bug must be found within this many seeds.
 const SEEDS_TO_FIND_MAX: u64 = 100;
 
-/// Where the search starts, for bugs that few seeds show. An outdated entry only costs time.
+/// Returns the seed at which to start the search, for bugs that few seeds expose. An outdated entry
+/// only costs time.
 fn first_seed(bug: Bug) -> u64 {
     match bug {
         Bug::HeadOfAnyParent => 15,

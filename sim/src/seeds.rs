@@ -1,12 +1,12 @@
-//! Many seeds, several at once.
+//! Runs many seeds in parallel.
 
 use std::ops::{ControlFlow, Range};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
-/// Runs each seed, and hands over what came of it, in the order in which they end, until that is enough. As many threads as
-/// there are processors, unless it is said how many.
+/// Runs each seed and passes the outcomes to `take` in completion order, until it breaks. `threads`
+/// defaults to the number of CPUs.
 pub fn each<O>(
     seeds: Range<u64>,
     threads: Option<usize>,

@@ -1,4 +1,4 @@
-//! What a run's topic and brokers are set to.
+//! The settings of a run's topic and brokers.
 
 use headwater_core::metadata::Durability;
 use headwater_core::replica::ReplicaConfig;
@@ -8,10 +8,9 @@ use uuid::Uuid;
 
 use crate::rng::Rng;
 
-/// Settings; those of the topic change while a run goes on.
+/// The settings of a run. The topic's settings change during the run.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
-    /// How many brokers the cluster has.
     pub(crate) brokers: u32,
     pub(crate) tiering: bool,
     pub(crate) retention: Retention,
@@ -26,12 +25,12 @@ pub(crate) struct Settings {
     pub(crate) grace_ms: u64,
     pub(crate) sweep_interval_ms: u64,
     pub(crate) retain_interval_ms: u64,
-    /// Objects are damaged behind everybody's back.
+    /// Whether objects are corrupted out of band.
     pub(crate) damage: bool,
 }
 
 impl Settings {
-    /// Draws a run's settings.
+    /// Generates random settings for a run.
     pub(crate) fn draw(rng: &mut Rng) -> Settings {
         let mut settings = Settings {
             brokers: if rng.below(2) == 0 { 1 } else { 3 },
@@ -57,7 +56,7 @@ impl Settings {
         settings
     }
 
-    /// Draws the topic's settings again.
+    /// Randomises the topic's settings again.
     pub(crate) fn redraw(&mut self, rng: &mut Rng) {
         self.tiering = rng.below(5) > 0;
         self.retention = Retention {

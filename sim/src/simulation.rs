@@ -1,4 +1,4 @@
-//! All of a run: what there is, and the loop that lets one event happen after the other.
+//! The state of a run and its event loop.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,7 +17,7 @@ use crate::process::{Process, Running};
 use crate::settings::Settings;
 use crate::world::World;
 
-/// Names a process of the broker. Each start has another one.
+/// Identifies a broker process. Each start gets a new id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ProcessId(pub u64);
 
@@ -27,9 +27,9 @@ impl fmt::Display for ProcessId {
     }
 }
 
-/// A run. Events change it, one at a time.
+/// The state of a run, which events modify one at a time.
 pub struct Simulation {
-    /// Time, dice, queue.
+    /// The clock, the RNG and the event queue.
     pub world: World,
     /// The object store.
     pub bucket: Bucket,
@@ -37,16 +37,16 @@ pub struct Simulation {
     pub(crate) check: Check,
     pub(crate) settings: Settings,
     pub(crate) processes: BTreeMap<ProcessId, Process>,
-    /// The process that the metadata takes for the leader, while there is one.
+    /// The leader according to the metadata, if there is one.
     pub(crate) leader: Option<ProcessId>,
-    /// Processes of other brokers that lead nothing, by broker.
+    /// Processes of the other brokers, which lead nothing, by broker id.
     pub(crate) following: BTreeMap<u32, Running>,
     pub(crate) processes_started: u64,
-    /// Chaos has ended.
+    /// Whether the chaos phase has ended.
     pub(crate) is_calm: bool,
-    /// Producers have ended as well.
+    /// Whether the producers have stopped too.
     pub(crate) is_quiet: bool,
-    /// The local disk never takes long.
+    /// Whether slow local disk operations are disabled.
     pub(crate) disk_is_quick: bool,
     tasks: BTreeMap<u64, Task>,
     tasks_started: u64,
@@ -76,7 +76,7 @@ impl ArcWake for TaskWaker {
 }
 
 impl Simulation {
-    /// Nothing has happened yet.
+    /// Creates a run in its initial state.
     pub fn new(seed: u64, keep_trace: bool) -> Simulation {
         let world = World::new(seed, keep_trace);
         let settings = world.draw(Settings::draw);
@@ -101,7 +101,7 @@ impl Simulation {
         }
     }
 
-    /// Lets events happen up to a time, or until something is found that must not be.
+    /// Processes events until `until_ms` or the first failure.
     pub fn run_until(&mut self, until_ms: u64) {
         while self.failure.is_none() {
             let Some(event) = self.world.next(until_ms) else {
@@ -112,17 +112,17 @@ impl Simulation {
         }
     }
 
-    /// How many events have happened.
+    /// Returns the number of events processed.
     pub fn steps(&self) -> u64 {
         self.steps
     }
 
-    /// What was found, if anything was.
+    /// Returns the first failure, if any.
     pub fn failure(&self) -> Option<&str> {
         self.failure.as_deref()
     }
 
-    /// Something is as it must never be. The first finding counts.
+    /// Records an invariant violation. Only the first is kept.
     pub fn fail(&mut self, finding: String) {
         if self.failure.is_none() {
             self.world.trace(format_args!("FOUND {finding}"));
@@ -130,14 +130,14 @@ impl Simulation {
         }
     }
 
-    /// Takes over what a check found.
+    /// Records the result of a check.
     pub(crate) fn expect(&mut self, checked: Result<(), String>) {
         if let Err(finding) = checked {
             self.fail(finding);
         }
     }
 
-    /// Begins a task of a process; it ends with it.
+    /// Spawns a task that is cancelled when its process ends.
     pub(crate) fn spawn(
         &mut self,
         process: ProcessId,
@@ -160,7 +160,7 @@ impl Simulation {
         self.tasks.insert(number, task);
     }
 
-    /// Ends a process and everything it was doing; what it has sent is on its way.
+    /// Ends a process and cancels its tasks. Requests that it has already sent stay in flight.
     pub(crate) fn end_process(&mut self, process: ProcessId) -> Option<Process> {
         let of_it = |task: &Task| task.process == process;
         let numbers: Vec<u64> = self
@@ -203,7 +203,8 @@ impl Simulation {
             .filter(|&ms| ms > 0)
     }
 
-    /// Lets something happen in a process: later if it stands still, and not at all if it is gone.
+    /// Runs an event in a process. The event is delayed while the process is frozen, and dropped if
+    /// the process has ended.
     pub(crate) fn in_process(
         &mut self,
         process: ProcessId,
@@ -220,7 +221,7 @@ impl Simulation {
         }
     }
 
-    /// The same after a delay.
+    /// Like `in_process`, after a delay.
     pub(crate) fn later(
         &self,
         process: ProcessId,

@@ -1,4 +1,4 @@
-//! A sample of seeds; the program runs as many as one likes.
+//! Runs a sample of seeds. The binary runs any number.
 
 use std::ops::ControlFlow;
 
@@ -6,7 +6,7 @@ use crate::bugs::BUGS;
 use crate::search::assert_all_found;
 use crate::{run, seeds};
 
-/// Seeds that a debug build runs within seconds.
+/// Number of seeds that a debug build runs within seconds.
 const SEEDS: u64 = 24;
 
 fn in_parallel(count: u64, work: impl Fn(u64) + Sync) {

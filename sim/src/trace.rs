@@ -1,10 +1,10 @@
-//! What happened, a line for each event. The same seed gives the same bytes.
+//! The event trace, one line per event. The same seed produces the same bytes.
 
 use std::fmt::{self, Write};
 
 use headwater_log::crc32c_append;
 
-/// Lines are kept if asked for; their checksum always is.
+/// A checksum of all trace lines, and optionally the lines themselves.
 #[derive(Debug, Default)]
 pub struct Trace {
     keep: bool,
@@ -15,7 +15,6 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// An empty one.
     pub fn new(keep: bool) -> Trace {
         Trace {
             keep,
@@ -44,7 +43,7 @@ impl Trace {
         self.crc
     }
 
-    /// How many there were.
+    /// Returns the number of lines.
     pub fn lines(&self) -> u64 {
         self.lines
     }

@@ -1,7 +1,8 @@
-//! Virtual time and the order of events: one thread, one seed.
+//! Virtual time and event ordering, on one thread from one seed.
 //!
-//! Everything that happens is an event with a time; of those at the same time a random one comes first. Tasks are
-//! futures that are polled by events, so that whatever two of them await can happen in either order.
+//! Everything that happens is an event with a time. Simultaneous events run in random order. Tasks
+//! are futures that events poll, so the operations that two tasks await can complete in either
+//! order.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
@@ -16,10 +17,10 @@ use crate::rng::Rng;
 use crate::simulation::Simulation;
 use crate::trace::Trace;
 
-/// What happens at some time.
+/// A scheduled action.
 pub type Event = Box<dyn FnOnce(&mut Simulation) + Send>;
 
-/// A handle to the world's clock, dice and queue; everybody has one.
+/// A shared handle to the clock, the RNG and the event queue.
 #[derive(Clone)]
 pub struct World(Arc<Mutex<Inner>>);
 
@@ -35,7 +36,7 @@ struct Inner {
 
 struct Queued {
     at_ms: u64,
-    /// Decides between events at the same time.
+    /// Random tie-breaker for simultaneous events.
     tie: u64,
     number: u64,
     event: Event,
@@ -63,7 +64,7 @@ impl PartialOrd for Queued {
 
 impl Ord for Queued {
     fn cmp(&self, other: &Queued) -> Ordering {
-        // The earliest is the greatest: a heap gives that one first.
+        // Reversed, so that the max-heap pops the earliest event first.
         other.rank().cmp(&self.rank())
     }
 }
@@ -88,27 +89,27 @@ impl World {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Virtual milliseconds since the beginning.
+    /// Returns the virtual milliseconds since the start.
     pub fn now_ms(&self) -> u64 {
         self.lock().now_ms
     }
 
-    /// Asks the dice.
+    /// Runs `draw` with the run's RNG.
     pub fn draw<T>(&self, draw: impl FnOnce(&mut Rng) -> T) -> T {
         draw(&mut self.lock().rng)
     }
 
-    /// The faults that may strike now.
+    /// Returns the current fault settings.
     pub fn weather(&self) -> Weather {
         self.lock().weather.clone()
     }
 
-    /// Changes them.
+    /// Modifies the fault settings.
     pub fn change_weather(&self, change: impl FnOnce(&mut Weather)) {
         change(&mut self.lock().weather);
     }
 
-    /// A fault has struck.
+    /// Records an injected fault.
     pub fn struck(&self, fault: Fault) {
         let mut inner = self.lock();
         inner.faults.count(fault);
@@ -116,7 +117,8 @@ impl World {
         inner.trace.line(now_ms, format_args!("fault {fault:?}"));
     }
 
-    /// Whether a fault strikes now, that does so in `chance` of 1,000 cases; counted if it does.
+    /// Injects a fault with a probability of `chance` in 1,000. Returns whether it did, and counts
+    /// it if so.
     pub fn strikes(&self, fault: Fault, chance: u64) -> bool {
         let strikes = chance > 0 && self.draw(|rng| rng.per_mille(chance));
         if strikes {
@@ -125,7 +127,7 @@ impl World {
         strikes
     }
 
-    /// The faults so far.
+    /// Returns the faults injected so far.
     pub fn faults(&self) -> Faults {
         self.lock().faults.clone()
     }
@@ -137,12 +139,12 @@ impl World {
         inner.trace.line(now_ms, line);
     }
 
-    /// The trace so far.
+    /// Takes the trace recorded so far.
     pub fn take_trace(&self) -> Trace {
         std::mem::take(&mut self.lock().trace)
     }
 
-    /// Lets something happen later.
+    /// Schedules an event after a delay.
     pub fn after(&self, delay_ms: u64, event: impl FnOnce(&mut Simulation) + Send + 'static) {
         let mut inner = self.lock();
         let queued = Queued {
@@ -155,7 +157,8 @@ impl World {
         inner.queue.push(queued);
     }
 
-    /// The next event; the clock goes on to its time. `None`, and the clock at `until_ms`, if there is none up to then.
+    /// Pops the next event and advances the clock to its time. If there is none up to `until_ms`,
+    /// advances the clock to that time and returns `None`.
     pub fn next(&self, until_ms: u64) -> Option<Event> {
         let mut inner = self.lock();
         if inner
@@ -171,13 +174,13 @@ impl World {
         Some(queued.event)
     }
 
-    /// Waits.
+    /// Sleeps in virtual time.
     pub async fn sleep(&self, delay_ms: u64) {
         self.ask(delay_ms, |_| ()).await;
     }
 
-    /// Something that happens after a delay, and its result. It happens even if nobody waits for it any more: what is
-    /// on its way is on its way.
+    /// Schedules `act` after a delay and returns its result. It runs even if the future is dropped,
+    /// like a request that is already in flight.
     pub fn ask<T, F>(&self, delay_ms: u64, act: F) -> impl Future<Output = T> + Send + use<T, F>
     where
         T: Send + 'static,
@@ -190,7 +193,7 @@ impl World {
         async move {
             match receiver.await {
                 Ok(result) => result,
-                // The world ends: nobody will be polled again.
+                // The simulation is ending, so no task will be polled again.
                 Err(_) => std::future::pending().await,
             }
         }

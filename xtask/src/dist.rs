@@ -1,6 +1,8 @@
-//! Headwater for machines without Kubernetes and without a checkout: a tarball and a Debian package, `cargo xtask dist`.
+//! `cargo xtask dist`: builds a tarball and a Debian package for installation without Kubernetes or
+//! a checkout.
 //!
-//! Both hold one tree: the static binary and its links, manual pages and completions, a systemd unit and its configuration.
+//! Both contain the same tree: the static binary and its links, man pages, completions, and a
+//! systemd unit with its configuration.
 
 mod debian;
 
@@ -16,7 +18,7 @@ use crate::image::sha256;
 use crate::programs::{self, Build, Profile, megabytes};
 use crate::tree::{self, File, Tree};
 
-/// Shells, and where they look for the completions of a package.
+/// Shells and the install paths of their completion scripts.
 const COMPLETIONS: [(&str, &str); 3] = [
     ("bash", "usr/share/bash-completion/completions/headwater"),
     ("zsh", "usr/share/zsh/vendor-completions/_headwater"),
@@ -26,15 +28,15 @@ const COMPLETIONS: [(&str, &str); 3] = [
 /// Packs a tarball and a Debian package.
 #[derive(Args)]
 pub(crate) struct Dist {
-    /// The folder that they go to [default: dist in cargo's target directory]
+    /// Output directory [default: dist in cargo's target directory]
     #[arg(long, value_parser = |path: &str| headwater_settings::expand_home(path))]
     output: Option<PathBuf>,
-    /// Packs the programs as `cargo xtask image` builds them: brokers need more CPU, the build far less time.
+    /// Build without LTO, like `cargo xtask image`: much faster to build, but brokers use more CPU.
     #[arg(long)]
     no_lto: bool,
 }
 
-/// Builds, packs and writes both, and `SHA256SUMS`. Names the files on stdout, for scripts.
+/// Builds and writes both packages and `SHA256SUMS`. Prints their paths on stdout for scripts.
 pub(crate) fn run(arguments: &Dist, repository: &Path) -> Result<()> {
     let workspace = programs::workspace(repository)?;
     let profile = match arguments.no_lto {
@@ -73,7 +75,7 @@ pub(crate) fn run(arguments: &Dist, repository: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Everything that is installed. The programs write their own manual pages and completions.
+/// Returns all files to install. The binary generates its own man pages and completions.
 fn tree(binary: Vec<u8>) -> Result<Tree> {
     let scratch = tempfile::tempdir()?;
     let mut files = programs::files(binary);
@@ -110,7 +112,7 @@ fn tree(binary: Vec<u8>) -> Result<Tree> {
     Ok(tree)
 }
 
-/// The files, and the folders that they are in.
+/// Builds a tree from the files and their parent directories.
 fn with_folders(files: Vec<(String, File)>) -> Tree {
     let mut tree = Tree::new();
     for (path, file) in files {
@@ -141,7 +143,7 @@ fn output_of(command: &mut Command) -> Result<Vec<u8>> {
     Ok(output.stdout)
 }
 
-/// Compressed without a name and a time, so that the same bytes give the same.
+/// Compresses without a file name or timestamp, so that the output is reproducible.
 fn gzip(bytes: &[u8]) -> Result<Vec<u8>> {
     let mut gzip = GzBuilder::new().write(Vec::new(), Compression::best());
     gzip.write_all(bytes)?;

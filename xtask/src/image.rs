@@ -1,11 +1,11 @@
-//! The container image, made without Docker: `cargo xtask image`.
+//! `cargo xtask image`: builds the container image without Docker.
 //!
-//! One static binary and its links, in one layer that holds nothing else to run: no shell, no
-//! libraries. The result is a docker-archive of one platform, the form that `docker load`,
-//! `kind load image-archive` and `ctr images import` all take. The same programs give the same
-//! bytes, whatever the day and the user.
+//! The image has one layer with one static binary and its links, and no shell or libraries. The
+//! output is a single-platform docker-archive, which `docker load`, `kind load image-archive` and
+//! `ctr images import` all accept. It is reproducible: the same programs yield the same bytes,
+//! regardless of date and user.
 //!
-//! The `Dockerfile` packs what this command makes.
+//! The `Dockerfile` packages the output of this command.
 
 mod archive;
 mod layout;
@@ -23,23 +23,23 @@ use crate::tree;
 /// Name in a registry. Container runtimes read it as `docker.io/headwater/headwater`.
 const REPOSITORY: &str = "headwater/headwater";
 
-/// Digits of the content's hash in a tag: 48 bits, short enough to read.
+/// Number of hex digits of the content hash in a tag: 48 bits, short enough to read.
 const CONTENT_TAG_DIGITS: usize = 12;
 
-/// A limit on growth by accident, such as programs that were not stripped. Every node of a
-/// cluster pulls the image, and a broker's restart on a new node waits for it.
+/// Guards against accidental growth, such as an unstripped binary. Every node pulls the image, and
+/// a broker that moves to a new node waits for the pull.
 const ARCHIVE_BYTES_MAX: usize = 65_000_000;
 
 /// Builds the image.
 #[derive(Args)]
 pub(crate) struct Image {
-    /// Where the archive goes [default: headwater-image.tar in cargo's target directory]
+    /// Output path of the archive [default: headwater-image.tar in cargo's target directory]
     #[arg(long, value_parser = |path: &str| headwater_settings::expand_home(path))]
     output: Option<PathBuf>,
     /// Packs the programs of an earlier build.
     #[arg(long)]
     no_build: bool,
-    /// Optimises across crates, as for a release: brokers need less CPU, the build much longer.
+    /// Build with LTO, as for a release: brokers use less CPU, but the build takes much longer.
     #[arg(long)]
     dist: bool,
 }

@@ -1,7 +1,8 @@
-//! Instructions of the hot paths, counted by callgrind and held against committed figures: `cargo xtask instructions`.
+//! `cargo xtask instructions`: counts the instructions of hot paths with callgrind and compares
+//! them with a checked-in baseline.
 //!
-//! A guard that no busy machine disturbs. It says nothing of caches, the kernel or waiting: those are for
-//! `docs/benchmarks.md`.
+//! This regression check is unaffected by machine load. It does not cover caches, the kernel or
+//! waiting; see `docs/benchmarks.md` for those.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -11,27 +12,28 @@ use anyhow::{Context, Result, bail, ensure};
 use cargo_metadata::Message;
 use clap::Args;
 
-/// What is counted, as `broker/log/benches/instructions.rs` calls it.
+/// The measured paths, as named in `broker/log/benches/instructions.rs`.
 const PATHS: [&str; 5] = ["encode", "verify", "open", "append", "read"];
 
-/// The committed figures.
+/// Path of the checked-in baseline.
 const FIGURES: &str = "broker/log/benches/instructions.json";
 
-/// Further from its figure, in either direction, and a path fails: libraries of C differ from system to system by less.
+/// Allowed relative deviation from the baseline, in either direction. It exceeds the variation
+/// between systems' C libraries.
 const MARGIN: f64 = 0.03;
 
 /// Counts instructions.
 #[derive(Args)]
 pub(crate) struct Instructions {
-    /// Writes down what was counted instead of comparing.
+    /// Update the baseline instead of comparing with it.
     #[arg(long)]
     update: bool,
 }
 
-/// Instructions by path.
+/// Instruction counts by path.
 type Figures = BTreeMap<String, u64>;
 
-/// Counts, and compares or writes down.
+/// Counts instructions, then checks or updates the baseline.
 pub(crate) fn run(arguments: &Instructions, repository: &Path) -> Result<()> {
     let program = build()?;
     let mut counted = Figures::new();
@@ -59,8 +61,8 @@ pub(crate) fn run(arguments: &Instructions, repository: &Path) -> Result<()> {
         .collect();
     ensure!(
         moved.is_empty(),
-        "further than {} % from its figure: {}. If that is meant, say why and commit what \
-         `cargo xtask instructions --update` writes",
+        "more than {} % from the baseline: {}. If this is intended, explain why and commit the \
+         output of `cargo xtask instructions --update`",
         100.0 * MARGIN,
         moved.join(", ")
     );
@@ -75,8 +77,8 @@ fn moved(now: u64, before: Option<u64>) -> bool {
     before.is_none_or(|before| MARGIN < change(now, before).abs())
 }
 
-/// Builds what is counted, optimised, and says where it is. Named with the package whose tests are built for release as
-/// well, so that both are built with the same features.
+/// Builds the optimised benchmark and returns its path. Also selects `headwater-core`, whose tests
+/// are built in release mode too, so that both builds use the same features.
 fn build() -> Result<PathBuf> {
     let output = crate::cargo()
         .args(["bench", "--locked", "--no-run", "--bench", "instructions"])
@@ -93,10 +95,10 @@ fn build() -> Result<PathBuf> {
             return Ok(program.into());
         }
     }
-    bail!("cargo named no program")
+    bail!("cargo reported no executable")
 }
 
-/// Instructions that `measured` takes on one path.
+/// Counts the instructions executed in `measured` for one path.
 fn count(program: &Path, path: &str) -> Result<u64> {
     let output = Command::new("valgrind")
         .args(["--tool=callgrind", "--callgrind-out-file=/dev/null"])

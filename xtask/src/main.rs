@@ -1,8 +1,8 @@
-//! Chores of this repository, as programs: `cargo xtask <command>`.
+//! Repository automation: `cargo xtask <command>`.
 #![allow(
     clippy::print_stdout,
     clippy::print_stderr,
-    reason = "a command-line tool talks on the terminal"
+    reason = "a command-line tool prints to the terminal"
 )]
 
 mod check;
@@ -22,7 +22,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use clap::{Parser, Subcommand};
 
-/// Chores of this repository.
+/// Build, test and release tasks for this repository.
 #[derive(Parser)]
 struct Arguments {
     #[command(subcommand)]
@@ -33,29 +33,29 @@ struct Arguments {
 enum Chore {
     /// Checks format, repository rules, generated files and lints, then runs the tests. Needs only the Rust toolchain.
     Check,
-    /// Makes the committed Rust code and descriptors from the .proto files.
+    /// Regenerates the checked-in protobuf code, Kafka messages, CRDs and chart files.
     Codegen,
     /// Regenerates the references, the benchmark tables and the expected help texts.
     Docs,
-    /// Measures what this machine can do at best, to hold the broker against.
+    /// Measures this machine's baselines, for comparison with the broker.
     Floor {
-        /// For the program that measures: --help lists the floors.
+        /// Arguments for headwater-floor; --help lists the baselines.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Measures a broker beside its peers and the floors, and writes docs/benchmarks.md.
+    /// Benchmarks Headwater against other systems and the baselines, and writes docs/benchmarks.md.
     Compare {
-        /// For the program that measures: --only S1,S7, --runs 3, --quick, --help.
+        /// Arguments for headwater-compare: --only S1,S7, --runs 3, --quick, --help.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Counts the instructions of the hot paths and compares them with the committed figures.
+    /// Counts the instructions of the hot paths and compares them with the checked-in baseline.
     Instructions(instructions::Instructions),
     /// Builds the programs statically and packs them as a container image, without Docker.
     Image(image::Image),
     /// Packs a tarball and a Debian package, for machines without Kubernetes.
     Dist(dist::Dist),
-    /// Runs the proofs that take too long for every change, and ends with a table.
+    /// Runs the proofs, test suites that are too slow for every change, and prints a summary table.
     Prove(prove::Prove),
 }
 
@@ -75,7 +75,7 @@ fn main() -> Result<()> {
     }
 }
 
-/// Runs the tests that compare generated text, and lets them overwrite it.
+/// Runs the golden-file tests for generated text, in the mode that overwrites the files.
 fn docs() -> Result<()> {
     let mut command = cargo();
     command.args(["test", "--workspace", "--lib", "--bins", "--test=cli"]);
@@ -83,8 +83,8 @@ fn docs() -> Result<()> {
     execute(command.env("HEADWATER_BLESS", "1"))
 }
 
-/// Runs a program that is apart from this one because of the libraries that it needs: `cargo xtask image` does not wait
-/// for them.
+/// Runs a tool from another package. Such tools are separate so that `cargo xtask image` need not
+/// build their dependencies.
 fn start(package: &[&str], arguments: &[String]) -> Result<()> {
     let mut command = cargo();
     command.args(["run", "--quiet", "--locked"]).args(package);
@@ -100,9 +100,9 @@ fn execute(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-/// Starts the program that measures, which knows the broker; this one must not, or it could not be
-/// built when the generated code is broken. Everything is built optimised first, at once: with other packages come other
-/// features of libraries, and each time most of them would be built once more.
+/// Builds and runs the benchmark. It is a separate program because it depends on the broker, and
+/// xtask must build even when the generated code is broken. All packages are built in one release
+/// build, because a different selection changes dependency features and causes rebuilds.
 fn compare(arguments: &[String]) -> Result<()> {
     let mut build = cargo();
     build.args([
@@ -114,7 +114,7 @@ fn compare(arguments: &[String]) -> Result<()> {
     build.args(["--package=headwater-broker", "--package=headwater-cli"]);
     let status = build.arg("--package=headwater-compare").status()?;
     ensure!(status.success(), "building has failed");
-    // <target>/debug/xtask runs this.
+    // This executable is <target>/debug/xtask.
     let own = std::env::current_exe()?;
     let target = own.ancestors().nth(2);
     let built = target
@@ -131,8 +131,9 @@ fn compare(arguments: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// Cargo in the repository, as people start it. What it says of this program to this program is not handed on: build
-/// scripts that look at it (ring's does) would run once more, and all that depends on them be built once more.
+/// Returns a cargo command for the repository, without the variables that cargo set for xtask.
+/// Build scripts that read them (such as ring's) would otherwise rerun and rebuild all their
+/// dependents.
 fn cargo() -> Command {
     let program = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(program);
@@ -146,7 +147,8 @@ fn cargo() -> Command {
     command
 }
 
-/// The top folder of the repository, where it is now: this program may have been built before it was moved.
+/// Returns the repository root, resolved at run time because the checkout may have moved since
+/// xtask was built.
 fn repository() -> &'static Path {
     static ROOT: std::sync::LazyLock<PathBuf> = std::sync::LazyLock::new(|| {
         let package = std::env::var_os("CARGO_MANIFEST_DIR");

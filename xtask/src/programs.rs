@@ -1,4 +1,5 @@
-//! The binary that is released: static, stripped, and linked under the names of the other programs.
+//! Builds the release binary: static, stripped, and symlinked under the names of the other
+//! programs.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,11 +10,11 @@ use cargo_metadata::{Metadata, MetadataCommand};
 use crate::tree::File;
 
 const BINARY: &str = "headwater";
-/// The binary runs these programs when it is called by their names.
+/// The binary runs as one of these programs when invoked under its name.
 const LINKS: [&str; 2] = ["headwater-broker", "headwater-operator"];
 
-/// Packages that are built together. Those behind the programs' own are the end-to-end tests, which then find all
-/// libraries built: with other packages come other features, and with those another build.
+/// Packages that are built together. The end-to-end test packages are included so that they reuse
+/// the build: a different selection changes dependency features and causes a rebuild.
 pub(crate) const PACKAGES: [&str; 5] = [
     "headwater-broker",
     "headwater-cli",
@@ -22,26 +23,26 @@ pub(crate) const PACKAGES: [&str; 5] = [
     "headwater-compare",
 ];
 
-/// How programs are built.
+/// Whether to build the binary, and with which profile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Build {
-    /// Not at all: those of an earlier build are taken.
+    /// Reuse the output of an earlier build.
     Earlier(Profile),
-    /// Anew, where something has changed.
+    /// Run an incremental build.
     Anew(Profile),
 }
 
-/// A profile of Cargo.toml.
+/// A cargo profile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Profile {
-    /// For every day.
+    /// For everyday use.
     Release,
-    /// Optimised across crates: brokers need less CPU, the build much longer.
+    /// With LTO: brokers use less CPU, but the build takes much longer.
     Dist,
 }
 
 impl Profile {
-    /// Its name, and that of the folder that cargo builds into.
+    /// Returns the profile's name, which is also its output directory.
     fn name(self) -> &'static str {
         match self {
             Profile::Release => "release",
@@ -77,22 +78,23 @@ pub(crate) fn files(binary: Vec<u8>) -> Vec<(String, File)> {
         .collect()
 }
 
-/// Programs are built for the architecture that builds them.
+/// Returns the target triple, which uses the host's architecture.
 pub(crate) fn target() -> String {
     format!("{}-unknown-linux-gnu", std::env::consts::ARCH)
 }
 
-/// Cargo, set to link statically on Linux. The image, the packages and the proofs share that one build.
+/// Returns a cargo command that links statically on Linux. The image, the packages and the proofs
+/// share this build.
 pub(crate) fn static_cargo() -> Command {
     let mut command = crate::cargo();
     if cfg!(target_os = "linux") {
         let flags = format!("CARGO_TARGET_{}_RUSTFLAGS", target().replace('-', "_"));
         command
-            // With a target named, even the machine's own, the flags spare procedural macros, which
-            // the compiler has to load and which cannot be static.
+            // With an explicit target, even the host's, the flags do not apply to procedural
+            // macros, which the compiler must load dynamically.
             .env("CARGO_BUILD_TARGET", target())
             .env(flags.to_uppercase(), "-C target-feature=+crt-static")
-            // These would win over the flags of a target.
+            // These would override the target's flags.
             .env_remove("RUSTFLAGS")
             .env_remove("CARGO_ENCODED_RUSTFLAGS");
     }
@@ -112,7 +114,7 @@ fn run_cargo(profile: Profile) -> Result<()> {
     crate::execute(&mut command)
 }
 
-/// What cargo knows of the repository.
+/// Returns the workspace's cargo metadata.
 pub(crate) fn workspace(repository: &Path) -> Result<Metadata> {
     let mut metadata = MetadataCommand::new();
     metadata.manifest_path(repository.join("Cargo.toml"));
@@ -127,8 +129,8 @@ pub(crate) fn version(workspace: &Metadata) -> Result<String> {
     Ok(broker.version.to_string())
 }
 
-/// When what is packed claims to be made, in seconds since 1970: at a time that `SOURCE_DATE_EPOCH` gives, not now, or
-/// the same programs would give other bytes each time. The variable is a convention: <https://reproducible-builds.org>.
+/// Returns the timestamp for packaged files, in Unix seconds. Uses `SOURCE_DATE_EPOCH` or zero
+/// instead of the current time, to keep builds reproducible. See <https://reproducible-builds.org>.
 pub(crate) fn created() -> Result<u32> {
     created_at(std::env::var("SOURCE_DATE_EPOCH").ok().as_deref())
 }
@@ -141,13 +143,13 @@ fn created_at(source_date_epoch: Option<&str>) -> Result<u32> {
     })
 }
 
-/// A size for people.
+/// Formats a size in megabytes.
 pub(crate) fn megabytes(bytes: usize) -> String {
     format!("{:.1} MB", bytes as f64 / 1e6)
 }
 
-/// A copy of a program without debug information and symbols. Symbols alone are a fifth of a
-/// program; a panic names its file and line without them.
+/// Returns a copy of a binary without debug information and symbols. Symbols alone are a fifth of
+/// its size, and a panic reports its file and line without them.
 fn stripped(path: &Path) -> Result<Vec<u8>> {
     let scratch = tempfile::tempdir()?;
     let copy = scratch.path().join("stripped");
@@ -172,8 +174,8 @@ fn stripped(path: &Path) -> Result<Vec<u8>> {
 /// Program header that names the dynamic loader (`PT_INTERP`).
 const INTERPRETER: u32 = 3;
 
-/// Whether a little-endian 64-bit ELF program starts without a dynamic loader; nothing if it is no
-/// such program. Field offsets are those of `Elf64_Ehdr` and `Elf64_Phdr` in elf(5).
+/// Returns whether a little-endian 64-bit ELF binary needs no dynamic loader, or `None` if it is
+/// not such a binary. Field offsets are those of `Elf64_Ehdr` and `Elf64_Phdr` in elf(5).
 fn is_static(elf: &[u8]) -> Option<bool> {
     if !elf.starts_with(b"\x7fELF\x02\x01") {
         return None;
@@ -203,7 +205,7 @@ mod tests {
         assert!(created_at(Some("yesterday")).is_err());
     }
 
-    /// A program of two headers, of which the second is of this kind.
+    /// Builds an ELF file with two program headers, the second of type `second`.
     fn program(second: u32) -> Vec<u8> {
         let mut elf = vec![0; 64 + 2 * 56];
         elf[..6].copy_from_slice(b"\x7fELF\x02\x01");

@@ -1,4 +1,4 @@
-//! `cargo xtask prove`: the proofs that take too long for every change.
+//! `cargo xtask prove`: runs the proofs, which are test suites too slow for every change.
 
 mod changed;
 mod commands;
@@ -24,7 +24,7 @@ pub(crate) struct Prove {
     /// Prints the selected proofs and runs none.
     #[arg(long)]
     list: bool,
-    /// Seeds of each simulation.
+    /// Number of seeds per simulation.
     #[arg(long, default_value_t = 5000)]
     seeds: u64,
 }

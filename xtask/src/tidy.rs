@@ -9,7 +9,7 @@ mod reasons;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Folders that hold nothing of ours to look at.
+/// Directories that the rules do not apply to.
 const SKIPPED: &[&str] = &[
     ".git",
     "target",
@@ -20,7 +20,7 @@ const SKIPPED: &[&str] = &[
     "corpus",
 ];
 
-/// Every text file of ours: path below the repository's top, and content. Sorted by path.
+/// Returns the relative path and content of every checked text file, sorted by path.
 fn files() -> Vec<(PathBuf, String)> {
     let repository = crate::repository();
     let mut found = Vec::new();
@@ -50,7 +50,7 @@ fn collect(repository: &Path, folder: &Path, found: &mut Vec<(PathBuf, String)>)
     }
 }
 
-/// Fails with one line for each finding.
+/// Fails with one line per finding.
 fn expect_none(rule: &str, findings: &[String]) {
     assert!(findings.is_empty(), "{rule}:\n  {}", findings.join("\n  "));
 }

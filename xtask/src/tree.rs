@@ -1,4 +1,5 @@
-//! Trees of files as tar archives in which nothing of this machine shows: no clock, no user, no mode of a file on disk.
+//! Packs file trees as reproducible tar archives, independent of the clock, the user and the file
+//! modes on disk.
 
 use std::collections::BTreeMap;
 
@@ -7,17 +8,16 @@ use tar::{Builder, EntryType, Header};
 
 /// A file, directory or symbolic link.
 pub(crate) struct File {
-    /// Permissions.
     pub(crate) mode: u32,
-    /// User and group that own it.
+    /// UID and GID of the owner.
     pub(crate) owner: u32,
-    /// Content of a file; a directory has none.
+    /// `None` for a directory.
     pub(crate) content: Option<Vec<u8>>,
     /// The target of a symbolic link.
     link: Option<&'static str>,
 }
 
-/// Files by path, relative to the root. In this order a directory comes before what is in it.
+/// Files by path, relative to the root. In this order, a directory precedes its contents.
 pub(crate) type Tree = BTreeMap<String, File>;
 
 impl File {
@@ -47,7 +47,7 @@ impl File {
     }
 }
 
-/// Packs a tree, each path behind `prefix`.
+/// Packs a tree, prepending `prefix` to each path.
 pub(crate) fn pack(tree: &Tree, prefix: &str, created: u32) -> Result<Vec<u8>> {
     let mut tar = Builder::new(Vec::new());
     for (path, file) in tree {

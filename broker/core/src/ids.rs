@@ -1,6 +1,6 @@
-//! Ids and numbers of the cluster. Different numbers are different types.
+//! Newtypes for the cluster's ids and counters.
 //!
-//! Those that are persisted are frozen: their width and meaning never change.
+//! The width and meaning of persisted ones must never change.
 
 use std::fmt;
 
@@ -44,54 +44,55 @@ macro_rules! uuid_id {
 }
 
 number! {
-    /// A broker, from 1. Allocated by the metadata, never reused.
+    /// A broker's id, starting at 1. Allocated by the metadata and never reused.
     BrokerId, u32
 }
 number! {
-    /// A broker's registration: the metadata revision of it, so that it rises with each.
+    /// Identifies a broker's registration. It is the metadata revision of that registration, so it
+    /// always increases.
     BrokerEpoch, u64
 }
 number! {
-    /// A partition's number within its topic, from 0.
+    /// A partition's index within its topic, starting at 0.
     PartitionIdx, u32
 }
 number! {
-    /// How many commands have changed the metadata; also marks what a command has changed.
+    /// The number of commands that have changed the metadata. Also serves as the version of what a
+    /// command changed.
     Revision, u64
 }
 number! {
     /// A producer's id, from 1. Allocated by the metadata, never reused.
     ProducerId, i64
 }
-/// Another broker, under one of its registrations: what it had stored under an earlier one counts
-/// for nothing.
+/// A broker under a specific registration. Progress made under an earlier registration does not
+/// count.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Peer {
-    /// Its id.
     pub broker: BrokerId,
-    /// Its registration.
     pub epoch: BrokerEpoch,
 }
 
 uuid_id! {
-    /// The cluster. Drawn when it is formed.
+    /// A cluster's id, generated when it is formed.
     ClusterId
 }
 uuid_id! {
-    /// A data directory. Drawn when it is first opened.
+    /// A data directory's id, generated when it is first opened.
     StorageId
 }
 uuid_id! {
-    /// A span of a broker's life. Drawn before each registration and once a minute.
+    /// Identifies a period of a broker's life. Generated before each registration and once a
+    /// minute.
     IncarnationId
 }
 uuid_id! {
-    /// A topic. Never returns, not even for a topic of the same name.
+    /// A topic's id. Never reused, even for a topic of the same name.
     TopicId
 }
 
 impl TopicId {
-    /// The log engine's key of one of the topic's partitions.
+    /// Returns the storage engine's key for one of the topic's partitions.
     pub fn partition(self, index: PartitionIdx) -> PartitionKey {
         PartitionKey {
             topic: self.0,

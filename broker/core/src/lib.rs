@@ -1,14 +1,13 @@
 //! Cluster logic: deterministic state machines that take time, randomness and storage as arguments.
 //!
-//! - [`group`]: consumers that share partitions, and how far they are.
+//! - [`group`]: consumer groups and their committed offsets.
 //! - [`lease`]: how long a broker may act without confirmation from the quorum.
-//! - [`metadata`]: what the cluster has agreed upon (brokers, topics, leaders), and the identity of
-//!   this broker's data directory.
-//! - [`placement`]: which brokers should hold and lead which partitions.
-//! - [`quorum`]: how several brokers agree on the metadata.
-//! - [`reason`]: why requests are refused.
+//! - [`metadata`]: cluster metadata (brokers, topics, leaders) and the data directory's identity.
+//! - [`placement`]: replica and leader placement.
+//! - [`quorum`]: Raft consensus on the metadata.
+//! - [`reason`]: error reasons of rejected requests.
 //! - [`replica`]: one partition on one broker.
-//! - [`role`]: what the metadata has a broker do with a replica.
+//! - [`role`]: the role that the metadata assigns to a replica.
 
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 

@@ -1,12 +1,13 @@
-//! A broker's check of itself: it reports an [`Impairment`] when it cannot take writes, and reclaims its leaderships once it
-//! is sound.
+//! A broker's self-check: it reports an [`Impairment`] when it cannot take writes, and reclaims its
+//! leaderships once it is healthy.
 //!
 //! ```text
-//!  sound ── fault ──▶ impaired ── probes pass ──▶ recovering ── back-off ──▶ sound
+//!  healthy ── fault ──▶ impaired ── probes pass ──▶ recovering ── back-off ──▶ healthy
 //! ```
 //!
-//! Lagging followers alone prove nothing, since they may be overloaded or faulty themselves. They count against the leader
-//! if its network probes fail too, or if most of them make no progress at all.
+//! Lagging followers alone prove nothing, since they may be overloaded or faulty themselves. They
+//! count against the leader if its network probes fail too, or if most of them make no progress at
+//! all.
 
 #[cfg(test)]
 mod tests;
@@ -20,12 +21,12 @@ use crate::limits::{
 };
 use crate::metadata::{Command, Image, Impairment, SAFETY_LEVEL};
 
-/// One follower as its leader sees it.
+/// A follower's lag as seen by its leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FollowerLag {
-    /// Time for which commits have waited for it; 0 if they do not.
+    /// Time that commits have been waiting for this follower, or 0 if they are not.
     pub lag_ms: u64,
-    /// Time since it last stored anything.
+    /// Time since the follower last made progress.
     pub idle_ms: u64,
 }
 
@@ -51,42 +52,42 @@ impl FollowerLags {
     }
 }
 
-/// The input of a turn.
+/// The input of a monitor step.
 #[derive(Clone, Default, Debug)]
 pub struct Observation {
-    /// By the monotonic clock.
+    /// Monotonic time.
     pub now_ms: u64,
-    /// The broker's session with the quorum is over.
+    /// Whether the broker's session with the quorum has expired.
     pub cut_off: bool,
-    /// The disk guard refuses new records.
+    /// The disk guard rejects new records.
     pub disk_full: bool,
-    /// Age of the disk probe that has not returned yet; 0 without one.
+    /// Age of the pending disk probe, or 0 if there is none.
     pub disk_probe_ms: u64,
-    /// The followers of this broker.
     pub followers: FollowerLags,
     /// For each of [`Monitor::probe_targets`], whether a large message reached it in time.
     pub probes: Vec<(BrokerId, bool)>,
 }
 
-/// See the module. The metadata holds the state; this holds only the timers.
+/// Detects impairments, see the module documentation. The state lives in the metadata; this holds
+/// only timers.
 #[derive(Debug)]
 pub struct Monitor {
     own: Peer,
     reclaims_leadership: bool,
     wants_probes: bool,
     probe_failures: u32,
-    /// Start of the present run of turns in which all probes passed.
+    /// Start of the current run of steps in which all probes passed.
     passing_since_ms: Option<u64>,
-    /// Since when the broker has been unfenced and in session.
+    /// Time since which the broker has been unfenced with a valid session.
     connected_since_ms: Option<u64>,
-    /// The impairment in the metadata, and since when.
+    /// The impairment in the metadata, and the time it was first seen.
     state: (Option<Impairment>, u64),
     /// Doubles with each fault that follows soon after the last one.
     recovering_ms: u64,
 }
 
 impl Monitor {
-    /// The monitor of a process that has just registered.
+    /// Creates the monitor of a broker that has just registered.
     pub fn new(own: Peer, reclaims_leadership: bool) -> Monitor {
         Monitor {
             own,
@@ -100,19 +101,20 @@ impl Monitor {
         }
     }
 
-    /// Whether the next turn needs probes of disk and network. A sound broker sends none.
+    /// Whether the next step needs disk and network probes. A healthy broker sends none.
     pub fn wants_probes(&self) -> bool {
         self.wants_probes
     }
 
-    /// The brokers to probe before the next turn.
+    /// Returns the brokers to probe before the next step.
     pub fn probe_targets(&self, image: &Image) -> Vec<BrokerId> {
         let others = image.brokers().filter(|it| it.id != self.own.broker);
         let live = others.filter(|it| self.wants_probes && !it.fenced);
         live.map(|it| it.id).take(PROBE_PEERS_MAX).collect()
     }
 
-    /// The command to propose, if any. Later turns repeat it until the metadata has it.
+    /// Returns the command to propose, if any. Later steps repeat it until the metadata reflects
+    /// it.
     pub fn turn(&mut self, image: &Image, seen: &Observation) -> Option<Command> {
         let own = image.broker(self.own.broker)?;
         let is_alone = image.brokers().nth(1).is_none();
@@ -148,7 +150,7 @@ impl Monitor {
             && self.probe_failures == 0
             && seen.disk_probe_ms < PROBE_LAG_MS;
         let has_passed = elapsed(&mut self.passing_since_ms, passes, now_ms) >= PROBES_PASSED_MS;
-        // Probes begin early, so that they have passed when the delay ends.
+        // Probes start early, so that they have passed when the delay ends.
         let may_reclaim = self.reclaims_leadership
             && connected_ms >= RECLAIM_DELAY_MS - PROBES_PASSED_MS
             && image.can_reclaim_leadership(own.id);
@@ -209,7 +211,7 @@ fn are_most_stalled(followers: &[FollowerLag]) -> bool {
     stalled > advancing.max(1)
 }
 
-/// Time for which a condition has held without a break.
+/// Returns how long a condition has held continuously.
 fn elapsed(since_ms: &mut Option<u64>, holds: bool, now_ms: u64) -> u64 {
     *since_ms = holds.then(|| since_ms.unwrap_or(now_ms));
     since_ms.map_or(0, |since_ms| now_ms.saturating_sub(since_ms))

@@ -5,22 +5,20 @@ use std::sync::Arc;
 
 use crate::limits::{NAME_BYTES_MAX, NAMESPACE_BYTES_MAX};
 
-/// Names that begin so are the cluster's own. All others are free: schema registries and consoles
-/// keep their data in topics such as `_schemas`.
+/// Names with this prefix are reserved for the cluster. All others are allowed, because schema
+/// registries and consoles use topics such as `_schemas`.
 pub const RESERVED_PREFIX: &str = "__headwater";
 
-/// Why a text is not a name.
+/// An invalid topic or producer name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
-    /// Nothing stands where a name should.
     #[error("the name is empty; give `name` or `namespace/name`")]
     Empty,
-    /// The name is too long.
     #[error(
         "the name has {bytes} bytes, at most {NAME_BYTES_MAX} are allowed; choose a shorter one"
     )]
     TooLong {
-        /// Its length. That of a producer includes the namespace and the slash.
+        /// For a producer, includes the namespace and the slash.
         bytes: usize,
     },
     /// The part before the slash is not a DNS label.
@@ -29,15 +27,15 @@ pub enum NameError {
          and -, with a letter or digit at both ends"
     )]
     Namespace {
-        /// What stands there, cut to a few bytes more than allowed.
+        /// The given value, truncated.
         namespace: String,
     },
-    /// The part behind the slash has a character that names may not have.
+    /// The part after the slash contains an invalid character.
     #[error("name has {character:?} at byte {position}; use a-z, A-Z, 0-9, `.`, `_` and `-` only")]
     Character {
         /// The first such character.
         character: char,
-        /// Where it stands in the name, in bytes.
+        /// Byte position within the name.
         position: usize,
     },
     /// `.` or `..`.
@@ -57,7 +55,7 @@ macro_rules! name {
         pub struct $name(Arc<str>);
 
         impl $name {
-            /// Reads `name` or `namespace/name`; a bare name is in `default_namespace`.
+            /// Parses `name` or `namespace/name`. A bare name is in `default_namespace`.
             pub fn parse(input: &str, default_namespace: &str) -> Result<$name, NameError> {
                 parse(input, default_namespace, $counts_namespace).map($name)
             }
@@ -72,7 +70,7 @@ macro_rules! name {
                 self.split().0
             }
 
-            /// The part behind the slash.
+            /// The part after the slash.
             pub fn name(&self) -> &str {
                 self.split().1
             }
@@ -101,26 +99,27 @@ name! {
     TopicName, counts_namespace: false
 }
 name! {
-    /// The name under which a producer keeps its identity, `namespace/name`. Cheap to clone.
+    /// A named producer's stable name, `namespace/name`. Cheap to clone.
     ProducerName, counts_namespace: true
 }
 
 impl TopicName {
-    /// The topic in which consumer groups keep their state. No text is read as this name.
+    /// The name of the groups topic. No user input parses to this name.
     pub(crate) fn of_groups() -> TopicName {
         TopicName(Arc::from("headwater/__headwater_groups"))
     }
 
-    /// Whether it exceeds the limit together with its namespace. Brokers below feature level 8 reject such names.
+    /// Whether the name exceeds the limit when its namespace is included. Brokers below feature
+    /// level 8 reject such names.
     pub fn is_long(&self) -> bool {
         self.0.len() > NAME_BYTES_MAX
     }
 
-    /// The other topic that a Kafka client could mean by `namespace.name`, if there can be one.
+    /// Returns the other topic that would have the same Kafka name, if one could exist.
     ///
-    /// `namespace.name` is split at its first dot if a topic of that form exists, and else is a
-    /// bare name in the default namespace. So `a/b` and `<default>/a.b` have one reading in common
-    /// and must not both exist.
+    /// Kafka's `namespace.name` is split at its first dot if such a topic exists, and otherwise is
+    /// a bare name in the default namespace. So `a/b` and `<default>/a.b` are ambiguous and must
+    /// not both exist.
     pub fn collides_with(&self, default_namespace: &str) -> Option<TopicName> {
         let (namespace, name) = self.split();
         let other = if namespace == default_namespace {
@@ -129,12 +128,12 @@ impl TopicName {
         } else {
             format!("{default_namespace}/{namespace}.{name}")
         };
-        // What is not a name cannot exist.
+        // No topic can have an invalid name.
         TopicName::parse(&other, default_namespace).ok()
     }
 }
 
-/// Whether a text may be a namespace: a DNS label.
+/// Whether `text` is a valid namespace, that is, a DNS label.
 pub fn is_namespace(text: &str) -> bool {
     let inner = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
     text.len() <= NAMESPACE_BYTES_MAX

@@ -1,72 +1,73 @@
-//! Why requests are refused: one table for clients, metrics, logs and documents.
+//! Error reasons: one table for clients, metrics, logs and documentation.
 
 use std::time::Duration;
 
-/// What sort of refusal it is. Each protocol has codes of its own for these.
+/// The class of an error, which each protocol maps to its own status codes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fault {
     /// The request can never be accepted.
     Invalid,
-    /// The caller has not shown who they are.
+    /// The caller is not authenticated.
     Unauthenticated,
-    /// The caller may not do this.
+    /// The caller lacks permission.
     Denied,
-    /// What is named is not there.
+    /// The named resource does not exist.
     NotFound,
-    /// What should be new is there.
+    /// The resource to create already exists.
     AlreadyExists,
-    /// Something else was faster, or came before.
+    /// The request conflicts with a concurrent or earlier change.
     Conflict,
-    /// The state of the cluster does not allow it.
+    /// The cluster's state does not allow the request.
     Precondition,
-    /// An offset is not there to be read or deleted.
+    /// The offset is outside the range that can be read or deleted.
     OutOfRange,
-    /// A bound was reached.
+    /// A limit was reached.
     Limit,
-    /// Not now, or not here.
+    /// Temporarily unavailable, or served by another broker.
     Unavailable,
     /// Records are damaged or missing.
     DataLoss,
-    /// Nobody knows whether it was done.
+    /// The outcome of the request is unknown.
     Unknown,
 }
 
 /// Whether the same request may succeed later.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Again {
-    /// Never.
+    /// A retry never succeeds.
     No,
-    /// By itself, within moments.
+    /// A retry may succeed within moments, without intervention.
     Soon,
-    /// Once somebody has made room.
+    /// A retry may succeed once capacity is freed.
     Later,
-    /// After something else has happened.
+    /// A retry may succeed under the described condition.
     After(&'static str),
 }
 
 macro_rules! reasons {
     ($($reason:ident $name:literal $fault:ident $again:expr, $means:literal, $remedy:literal;)*) => {
-        /// Why a request was refused. Reasons never change their meaning; new ones may be added.
+        /// The reason a request was rejected. Reasons never change their meaning; new ones may be
+        /// added.
         #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
         pub enum Reason {
             $(#[doc = $means] $reason,)*
         }
 
         impl Reason {
-            /// All of them, in the order of the documents.
+            /// All reasons, in documentation order.
             pub const ALL: &[Reason] = &[$(Reason::$reason),*];
 
-            /// The reason of a name, if this version knows it.
+            /// Looks up a reason by name, if this version knows it.
             pub fn of_name(name: &str) -> Option<Reason> {
                 Reason::ALL.iter().copied().find(|reason| reason.name() == name)
             }
 
-            /// What clients, metrics and logs go by.
+            /// Returns the stable name that clients, metrics and logs use.
             pub fn name(self) -> &'static str {
                 match self { $(Reason::$reason => $name,)* }
             }
 
-            /// What sort of refusal it is.
+            /// Returns the error class.
             pub fn fault(self) -> Fault {
                 match self { $(Reason::$reason => Fault::$fault,)* }
             }
@@ -76,12 +77,12 @@ macro_rules! reasons {
                 match self { $(Reason::$reason => $again,)* }
             }
 
-            /// What it means, for the documents.
+            /// Returns the description for the documentation.
             pub fn means(self) -> &'static str {
                 match self { $(Reason::$reason => $means,)* }
             }
 
-            /// What to do, where the facts alone do not say it; may be empty.
+            /// Returns the remedy, or an empty string if the error's details suffice.
             pub fn remedy(self) -> &'static str {
                 match self { $(Reason::$reason => $remedy,)* }
             }
@@ -263,7 +264,7 @@ reasons! {
 }
 
 impl Reason {
-    /// How soon the same request may be tried again, if it may succeed by itself.
+    /// Returns the suggested retry delay, if a plain retry may succeed.
     pub fn retry_after(self) -> Option<Duration> {
         match self.again() {
             Soon => Some(Duration::from_millis(100)),
@@ -273,5 +274,5 @@ impl Reason {
     }
 }
 
-/// The facts of a refusal by name, for programs.
+/// Machine-readable details of an error, as key-value pairs.
 pub type Facts = Vec<(&'static str, String)>;

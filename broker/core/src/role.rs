@@ -1,4 +1,4 @@
-//! What the metadata has a broker do with a partition of which it holds a replica.
+//! Derives a broker's role for a partition from the metadata.
 
 use headwater_record::LeaderEpoch;
 
@@ -6,16 +6,15 @@ use crate::ids::{BrokerId, Peer};
 use crate::metadata::{Broker, Image, Partition, SAFETY_LEVEL};
 use crate::replica::{Input, UncleanElection};
 
-/// What a replica is there for.
+/// The role that the metadata assigns to a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// To take records from clients.
+    /// Accept records from clients.
     Lead {
-        /// The epoch under which this broker leads.
         epoch: LeaderEpoch,
-        /// The partition's, as the metadata has it.
+        /// The partition epoch in the metadata.
         partition_epoch: u32,
-        /// The in-sync replicas beside this one.
+        /// The other in-sync replicas.
         in_sync: Vec<Peer>,
         /// The live replicas that are not in sync.
         followers: Vec<Peer>,
@@ -24,13 +23,12 @@ pub enum Role {
         /// See [`Input::Lead`].
         unclean: Option<UncleanElection>,
     },
-    /// To have what the leader has.
+    /// Replicate from the leader.
     Follow {
-        /// The epoch of the leadership.
         epoch: LeaderEpoch,
-        /// The last one that began without some of what was committed before.
+        /// The last leader epoch that began without some previously committed records.
         loss_epoch: LeaderEpoch,
-        /// Who leads; `None` while nobody does.
+        /// `None` while the partition has no leader.
         leader: Option<BrokerId>,
         /// See [`Input::Follow`].
         is_leaving: bool,
@@ -38,7 +36,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// Whether a broker leads the partition or follows, and whom.
+    /// Returns the role of `broker_id` for a partition.
     pub fn of(image: &Image, partition: &Partition, own: BrokerId) -> Role {
         let epoch = partition.leader_epoch;
         if partition.leader != Some(own) {
@@ -52,7 +50,7 @@ impl Role {
         }
         let peer = |broker| Peer {
             broker,
-            // One that is not registered counts, and has stored nothing.
+            // An unregistered member still counts, as having stored nothing.
             epoch: image
                 .broker(broker)
                 .map(|known| known.epoch)
@@ -86,14 +84,14 @@ impl Role {
         }
     }
 
-    /// The epoch of the leadership.
+    /// Returns the leader epoch.
     pub fn epoch(&self) -> LeaderEpoch {
         match self {
             Role::Lead { epoch, .. } | Role::Follow { epoch, .. } => *epoch,
         }
     }
 
-    /// The epoch under which this broker leads; `None` if it does not.
+    /// Returns the leader epoch if this broker is the leader.
     pub fn leads(&self) -> Option<LeaderEpoch> {
         match self {
             Role::Lead { epoch, .. } => Some(*epoch),
@@ -101,7 +99,7 @@ impl Role {
         }
     }
 
-    /// Whom it follows.
+    /// Returns the leader that this broker follows, if any.
     pub fn leader(&self) -> Option<BrokerId> {
         match self {
             Role::Lead { .. } => None,

@@ -1,4 +1,4 @@
-//! The bound on what groups take is a bound on memory: measured with an allocator that counts.
+//! Checks with a counting allocator that the groups' size limit really bounds their memory.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ const CONTEXT: TurnContext = TurnContext {
     within_grace: false,
 };
 
-/// The answer of a coordinator whose log commits at once.
+/// Sends a request to a coordinator whose log commits immediately.
 fn ask(
     coordinator: &mut Coordinator,
     group: &GroupKey,
@@ -50,7 +50,7 @@ fn ask(
     answers.next().expect("everything is committed")
 }
 
-/// A group with one member that reads a topic and has committed offsets in all of it.
+/// Adds a group with one member that has committed offsets for all partitions of a topic.
 fn add_group(coordinator: &mut Coordinator, number: u32, topic: &TopicName) -> Result<(), Refusal> {
     let group = GroupKey::new("default", &format!("service-{number}")).unwrap();
     let member = MemberId::new(&Uuid::from_u128(number.into()).to_string()).unwrap();

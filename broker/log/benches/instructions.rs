@@ -1,7 +1,8 @@
-//! The hot paths, each once per argument, for a tool that counts instructions: `cargo xtask instructions`.
+//! Runs each hot path once, selected by argument, for the instruction counter:
+//! `cargo xtask instructions`.
 //!
-//! What is counted runs inside of [`measured`]; all else is preparation. Instructions of the kernel do not count, so that
-//! the disk may be a real one.
+//! Only code inside [`measured`] is counted; the rest is setup. Kernel instructions are not
+//! counted, so a real disk can be used.
 
 use std::hint::black_box;
 use std::path::Path;
@@ -15,13 +16,12 @@ use headwater_record::{
     Batch, BatchBuilder, Compression, Header, LeaderEpoch, Offset, ProducerIdentity, Record,
 };
 
-/// Records of one batch.
+/// Records per batch.
 const RECORDS: usize = 100;
-/// Bytes of a record's value.
 const VALUE_BYTES: usize = 1_000;
-/// Batches that are written, and read again.
+/// Number of batches written and read back.
 const BATCHES: usize = 10;
-/// Limit on one batch, far above what is made here.
+/// Maximum batch size, far above the batches built here.
 const BYTES_MAX: usize = 1 << 20;
 const EPOCH: LeaderEpoch = LeaderEpoch(1);
 const NOW: Now = Now {
@@ -29,7 +29,7 @@ const NOW: Now = Now {
     wall_ms: 1_700_000_000_000,
 };
 
-/// The name by which the tool finds what it is to count.
+/// The instruction counter finds the code to measure by this function's name.
 #[inline(never)]
 fn measured<R>(work: impl FnOnce() -> R) -> R {
     black_box(work())
@@ -42,7 +42,7 @@ fn main() {
         Some("open") => open(),
         Some("append") => append(),
         Some("read") => read(),
-        // As cargo runs it.
+        // No known argument, as when cargo runs it.
         _ => [encode, verify, open, append, read]
             .iter()
             .for_each(|path| path()),
@@ -80,26 +80,26 @@ fn build(records: &[Record], number: usize) -> Batch {
     builder.build().expect("a batch of records")
 }
 
-/// A producer: records to one batch.
+/// Producer path: encodes records into one batch.
 fn encode() {
     let records = records();
     measured(|| build(&records, 0));
 }
 
-/// A broker: is this what it claims to be?
+/// Broker path: verifies a batch.
 fn verify() {
     let bytes = batch(0).bytes().clone();
-    measured(|| Batch::verify(bytes, BYTES_MAX)).expect("a sound batch");
+    measured(|| Batch::verify(bytes, BYTES_MAX)).expect("a valid batch");
 }
 
-/// A consumer: one batch to records.
+/// Consumer path: decodes one batch into records.
 fn open() {
     let batch = batch(0);
     let records = measured(|| batch.records(BYTES_MAX)).expect("records");
     assert_eq!(records.len(), RECORDS);
 }
 
-/// A leader: batches to the end of a log, each after a look at its producer's sequence.
+/// Leader path: checks the producer sequence of each batch and appends it to the log.
 fn append() {
     let (_folder, mut log) = empty();
     let batches: Vec<Batch> = (0..BATCHES).map(batch).collect();
@@ -107,7 +107,7 @@ fn append() {
     assert_eq!(log.end(), Offset::new((BATCHES * RECORDS) as u64));
 }
 
-/// A fetch: all of it again, verified.
+/// Fetch path: reads all batches back and verifies them.
 fn read() {
     let (_folder, mut log) = empty();
     write(&mut log, &(0..BATCHES).map(batch).collect::<Vec<_>>());
@@ -119,12 +119,12 @@ fn read() {
 fn write(log: &mut Log, batches: &[Batch]) {
     for batch in batches {
         black_box(log.check_producer(batch, NOW));
-        log.append(batch, EPOCH, NOW).expect("room on the disk");
+        log.append(batch, EPOCH, NOW).expect("free disk space");
     }
 }
 
 fn empty() -> (tempfile::TempDir, Log) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = tempfile::tempdir().expect("a temporary directory");
     let log = log(folder.path());
     (folder, log)
 }

@@ -1,4 +1,4 @@
-//! A follower whose leader has on its disk only what comes later begins anew there.
+//! Resets a follower's log when the leader's local log starts after the follower's end.
 
 use crate::LogError;
 use crate::files;
@@ -9,11 +9,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 impl Log {
-    /// Drops every record and goes on at `local_start`, after the end, as a log does whose records from `log_start` on are
-    /// in the tier. The log start never moves back. Blocking; after an I/O error the log is unusable until it is opened
-    /// again. A crash leaves the log as it was, or the new one.
+    /// Drops all records and restarts the log at `local_start`, which must be after the current
+    /// end. The records from `log_start` up to there are taken to be in the tier. The log start
+    /// never moves back. Blocking; after an I/O error the log is unusable until it is reopened. A
+    /// crash leaves either the old log or the new one.
     ///
-    /// `producers` is the state at `local_start`, see [`crate::LogView::copy_producers`]. Bytes that do not verify count as none.
+    /// `producers` is the producer state at `local_start`, see [`crate::LogView::copy_producers`].
+    /// If it fails verification, the state is empty.
     pub fn begin_anew(
         &mut self,
         log_start: Offset,
@@ -23,7 +25,7 @@ impl Log {
         self.restart_at(log_start, local_start, producers, self.end.plus(1))
     }
 
-    /// As [`Log::begin_anew`], at the present end.
+    /// Like [`Log::begin_anew`], but restarts at the current end offset.
     pub fn drop_all(&mut self, log_start: Offset, producers: &[u8]) -> Result<(), LogError> {
         self.restart_at(log_start, self.end, producers, self.end)
     }
@@ -45,7 +47,7 @@ impl Log {
         }
         self.forget_state();
         self.failed = true;
-        // Sync jobs that run meanwhile are about what goes.
+        // Invalidate the sync jobs in flight: they cover data that is being dropped.
         self.shared.generation.fetch_add(1, Ordering::AcqRel);
         for taken in &mut self.sync_jobs {
             taken.is_cut = true;
@@ -56,10 +58,11 @@ impl Log {
         self.end = local_start;
         self.shared.clip_damage(local_start, local_start);
         self.producers = Producers::decode(producers).unwrap_or_default();
-        // No batch of this log can rebuild it. Until the commit it lies behind the end, where recovery removes it.
+        // The producer state cannot be rebuilt from this log's batches. Until the commit point, the
+        // snapshot is after the log end, so recovery would remove it.
         let snapshot = files::at_offset(self.key, local_start, files::PRODUCERS);
         files::replace(&*self.env.disk, &snapshot, &self.producers.encode(), true)?;
-        // This commits: offsets below a local start are taken for ever.
+        // Commit point: offsets below the local start are never reused.
         self.start_job().run()?;
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
@@ -77,7 +80,8 @@ impl Log {
         Ok(())
     }
 
-    /// Until the start is moved, a recovery makes them anew from the batches that are there.
+    /// Clears the leader epoch history. Until the start has moved, recovery rebuilds it from the
+    /// remaining batches.
     fn forget_epochs(&mut self) -> Result<(), LogError> {
         Arc::make_mut(&mut self.epochs).truncate(Offset::ZERO);
         self.begun = None;

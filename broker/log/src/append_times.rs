@@ -1,4 +1,4 @@
-//! When records were appended, by the leader's wall clock: what time retention counts from.
+//! Append times by the leader's wall clock. Time-based retention counts from them.
 
 use crate::checksum::crc32c;
 use crate::files::Fields;
@@ -7,21 +7,21 @@ use headwater_record::Offset;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Width of a mark in the file.
+/// Encoded size of one marker.
 const ENTRY_BYTES: usize = 20;
 
-/// Where and when a batch was appended.
+/// Offsets and append time of an appended batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appended {
-    /// Offset of the first record.
     pub base_offset: Offset,
-    /// Offset of the last record.
     pub last_offset: Offset,
-    /// Wall clock of the append in milliseconds; never earlier than an earlier batch's, to the minute.
+    /// Wall-clock time of the append. Never earlier than that of a previous batch, to a precision
+    /// of one minute.
     pub append_time_ms: i64,
 }
 
-/// One mark: the record at `offset` was appended at `ms`, all before it no later, all behind it no earlier.
+/// Records that the record at `offset` was appended at `ms`: earlier records no later, and later
+/// records no earlier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AppendMark {
     pub(crate) offset: Offset,
@@ -49,28 +49,29 @@ impl AppendMark {
     }
 }
 
-/// The marks of a partition, thinned to a bound. Offsets grow strictly, times never fall.
+/// The append time markers of a partition, downsampled to a bounded number. Offsets strictly
+/// increase, and times never decrease.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AppendTimes {
     /// Shared with views.
     marks: Arc<Vec<AppendMark>>,
-    /// No record was appended later.
+    /// Upper bound on the append time of all records.
     latest_ms: Option<i64>,
-    /// Marks in the file, which may be more than `marks` where some did not verify.
+    /// Number of entries in the file. Exceeds the length of `marks` if some failed verification.
     file_entries: u64,
 }
 
-/// What has to be written for a new mark.
+/// The file write that persists a change to the markers.
 pub(crate) enum MarkWrite {
-    /// These bytes at this position.
+    /// Write these bytes at this position.
     At(u64, Vec<u8>),
-    /// The whole file anew.
+    /// Replace the whole file.
     Replace(Vec<u8>),
 }
 
 impl AppendTimes {
-    /// Reads the file; marks that do not verify, or do not fit those before them, are left out. The caller says
-    /// what was the latest: the newest marks may be missing.
+    /// Decodes the file, skipping markers that fail verification or are out of order. The caller
+    /// must supply the latest append time, because the newest markers may be missing.
     pub(crate) fn decode(bytes: &[u8]) -> AppendTimes {
         let mut times = AppendTimes::default();
         for entry in bytes.chunks(ENTRY_BYTES) {
@@ -89,18 +90,18 @@ impl AppendTimes {
         times
     }
 
-    /// Takes everything known so far as appended no later than `ms`: marks may have been lost.
+    /// Raises the upper bound on all append times to `ms`, because markers may have been lost.
     pub(crate) fn assume_latest(&mut self, ms: i64) {
         self.latest_ms = Some(self.latest_ms.map_or(ms, |latest| latest.max(ms)));
     }
 
-    /// A time that nothing was appended after; `None` if nothing was appended.
+    /// Returns an upper bound on all append times, or `None` if nothing was appended.
     pub(crate) fn latest(&self) -> Option<i64> {
         self.latest_ms
     }
 
-    /// Notes an append at `offset` and returns its time (never earlier than the one before), and what to write when
-    /// it made a mark.
+    /// Records an append at `offset`. Returns its time (never earlier than the last marker), and
+    /// the write to perform if a marker was added.
     pub(crate) fn note(&mut self, offset: Offset, wall_ms: i64) -> (i64, Option<MarkWrite>) {
         let floor_ms = self.marks.last().map_or(i64::MIN, |mark| mark.ms);
         let ms = wall_ms.max(floor_ms);
@@ -119,13 +120,13 @@ impl AppendTimes {
         (ms, Some(MarkWrite::At(position, mark.encode().to_vec())))
     }
 
-    /// A time that no record below `end` was appended after.
+    /// Returns an upper bound on the append time of the records below `end`.
     pub(crate) fn latest_below(&self, end: Offset) -> Option<i64> {
         let at = self.marks.partition_point(|mark| mark.offset < end);
         self.marks.get(at).map(|mark| mark.ms).or(self.latest_ms)
     }
 
-    /// The marks in a range: offset and time.
+    /// Returns the offset and time of each marker in a range.
     pub(crate) fn within(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
         let marks = self.marks.iter().map(|mark| (mark.offset, mark.ms));
         marks
@@ -133,19 +134,19 @@ impl AppendTimes {
             .collect()
     }
 
-    /// The time of the newest mark at or below `offset`; the beginning of time if there is none. What a batch read back
-    /// from the log counts as appended at.
+    /// Returns the time of the newest marker at or below `offset`, or `i64::MIN` if there is none.
+    /// Used as the append time of a batch read back from the log.
     pub(crate) fn floor_ms(&self, offset: Offset) -> i64 {
         self.earliest_at(offset).unwrap_or(i64::MIN)
     }
 
-    /// A time that the record at `offset` was not appended before.
+    /// Returns a lower bound on the append time of the record at `offset`.
     pub(crate) fn earliest_at(&self, offset: Offset) -> Option<i64> {
         let later = self.marks.partition_point(|mark| mark.offset <= offset);
         self.marks.get(later.checked_sub(1)?).map(|mark| mark.ms)
     }
 
-    /// Forgets marks at or above `end`. Returns the file's new contents if there were any.
+    /// Removes the markers at or above `end`. Returns the file's new contents if any were removed.
     pub(crate) fn truncate(&mut self, end: Offset) -> Option<MarkWrite> {
         let kept = self.marks.partition_point(|mark| mark.offset < end);
         if kept == self.marks.len() {
@@ -155,7 +156,7 @@ impl AppendTimes {
         Some(self.rewrite())
     }
 
-    /// Drops every other mark, but never the newest.
+    /// Drops every second marker, but never the newest.
     fn thin(&mut self) {
         let newest = self.marks.len().saturating_sub(1);
         let mut at = 0;

@@ -1,4 +1,4 @@
-//! A clean stop, and the `state` file that makes the next start read next to nothing.
+//! Clean shutdown, and the `state` file that lets the next startup skip scanning the log.
 
 use crate::LogError;
 use crate::files::{self, Fields, STATE};
@@ -9,14 +9,14 @@ use std::ops::Range;
 
 const MAGIC: [u8; 4] = *b"HWCS";
 
-/// What a log was when it was closed.
+/// The state of a log at its clean shutdown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ClosedState {
     pub(crate) log_start: Offset,
     pub(crate) end: Offset,
-    /// Nothing was appended later; the smallest number if nothing ever was.
+    /// Upper bound on all append times; `i64::MIN` if nothing was ever appended.
     pub(crate) latest_append_ms: i64,
-    /// Whether there is a producer snapshot at the end.
+    /// Whether there is a producer snapshot at the end offset.
     pub(crate) has_producers: bool,
     /// Base offset, end offset and size of each segment, in order.
     pub(crate) segments: Vec<(Offset, Offset, u64)>,
@@ -66,9 +66,9 @@ impl ClosedState {
 }
 
 impl Log {
-    /// Clean stop: index, producer snapshot, all synced, mark written (its file is synced by the caller, once for
-    /// all partitions), and what the next start needs to know. Does
-    /// nothing if nothing changed since a clean start.
+    /// Shuts the log down cleanly: syncs the data and writes the index, producer snapshot, sync
+    /// mark and `state` file. The caller syncs the marks file, once for all partitions. Does
+    /// nothing if the log is unchanged since a clean start.
     pub fn close(mut self) -> Result<(), LogError> {
         self.check_usable()?;
         if self.unchanged {
@@ -96,7 +96,8 @@ impl Log {
                 .collect(),
             damaged: self.shared.damaged(),
         };
-        // Neither a rename nor a sync: a torn file does not verify, and the log is scanned instead.
+        // No rename or sync is needed: a torn file fails verification, and the log is scanned
+        // instead.
         let path = files::named(self.key, STATE);
         let bytes = state.encode();
         let written = self.env.disk.open(&path, true).and_then(|file| {
@@ -104,17 +105,17 @@ impl Log {
             file.write_at(&[&bytes], 0)
         });
         if let Err(error) = written {
-            tracing::warn!(%error, "state file not written; the log will be scanned when it is opened");
-            // One of an earlier stop may be there.
+            tracing::warn!(%error, "cannot write the state file; the log will be scanned when it is opened");
+            // Remove any stale file from an earlier shutdown.
             files::remove(&*self.env.disk, &path)?;
         }
         Ok(())
     }
 
-    /// Syncs what is not, and writes the mark.
+    /// Syncs all unsynced data and writes the sync mark.
     fn sync_all(&mut self) -> Result<(), LogError> {
         if self.end == Offset::ZERO {
-            // No bytes, and without its directory an empty log is as empty.
+            // Nothing to sync: an empty log is still empty if its directory is lost.
             return Ok(());
         }
         if let Some(job) = self.sync_job() {

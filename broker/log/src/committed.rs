@@ -5,7 +5,7 @@ use crate::log::Log;
 use crate::marks::CommitMark;
 
 impl Log {
-    /// The high watermark that was last persisted.
+    /// Returns the last persisted high watermark.
     pub fn commit_mark(&self) -> CommitMark {
         self.env.marks.committed(self.key)
     }
@@ -15,8 +15,8 @@ impl Log {
         self.env.marks.write_committed(self.key, mark)
     }
 
-    /// A power cut can take committed records that were not synced. The mark must not cover the records that get their
-    /// offsets.
+    /// Lowers the persisted high watermark to the log end. Power loss can drop committed records
+    /// that were not synced, and the watermark must not cover new records that reuse their offsets.
     pub(crate) fn clamp_commit_mark(&self) -> Result<(), LogError> {
         let mark = self.commit_mark();
         match mark.end > self.end {

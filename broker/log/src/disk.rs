@@ -1,14 +1,16 @@
-//! What the engine needs of a disk: two small traits, so that the simulator runs the engine's very code.
+//! The engine's disk abstraction: two small traits that let the simulator run the production code.
 //!
-//! The contract, beyond what each method says (`suite.rs` holds both implementations to it):
+//! In addition to each method's documentation, this contract holds (`suite.rs` tests both
+//! implementations against it):
 //!
-//! - Paths are relative to the data directory, made of normal components only; the root is the empty path.
-//! - What was written is seen by every later read through any handle, and survives the death of the process.
-//! - It survives loss of power only after [`DiskFile::sync`] of the file and [`Disk::sync_dir`] of every directory
-//!   whose entries changed on the way (creation, rename, removal).
-//! - A failed `sync` says nothing about what is durable, and a later successful one does not either: the kernel may have
-//!   dropped the pages and marked them clean. Callers never retry.
-//! - A file that was removed or renamed stays usable through the handles that are open.
+//! - Paths are relative to the data directory and have only normal components. The root is the
+//!   empty path.
+//! - A write is visible to every later read through any handle, and survives a process crash.
+//! - It survives power loss only after [`DiskFile::sync`] of the file and [`Disk::sync_dir`] of
+//!   every directory on its path whose entries changed (creation, rename, removal).
+//! - After a failed `sync`, durability is unknown, even if a later one succeeds: the kernel may
+//!   have dropped the pages and marked them clean. Callers never retry.
+//! - A removed or renamed file stays usable through its open handles.
 
 mod os;
 pub mod sim;
@@ -22,78 +24,82 @@ use std::sync::Arc;
 
 /// A data directory.
 pub trait Disk: Send + Sync + 'static {
-    /// Opens for reading and writing. `create`: made if absent (durable only after `sync_dir` of the parent); the
-    /// parent must exist.
+    /// Opens a file for reading and writing. With `create`, creates it if absent (durable only
+    /// after `sync_dir` of the parent). The parent must exist.
     fn open(&self, path: &Path, create: bool) -> io::Result<Arc<dyn DiskFile>>;
     /// Whether a file or directory of that name exists.
     fn exists(&self, path: &Path) -> io::Result<bool>;
-    /// Names in a directory with whether each is a directory; sorted.
+    /// Returns the sorted entries of a directory: each name, and whether it is a directory.
     fn list(&self, dir: &Path) -> io::Result<Vec<(String, bool)>>;
-    /// Makes a directory and those above it; no error if it is there. Each is durable after `sync_dir` of its parent.
+    /// Creates a directory and its ancestors, unless they exist. Each is durable after `sync_dir`
+    /// of its parent.
     fn create_dir_all(&self, dir: &Path) -> io::Result<()>;
     /// Renames a file or directory, replacing a file that has the new name.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
-    /// Gives a file a second name (a hard link); `AlreadyExists` if the name is taken, which it then keeps. The name is
-    /// durable after `sync_dir` of its parent. Of several callers at once exactly one gets the name.
+    /// Creates a hard link. Fails with `AlreadyExists` if `to` exists, and leaves it unchanged. The
+    /// link is durable after `sync_dir` of its parent. Exactly one of several concurrent callers
+    /// succeeds.
     fn link(&self, from: &Path, to: &Path) -> io::Result<()>;
-    /// Removes a file: the name, and with its last name the contents.
+    /// Unlinks a file. Its contents are deleted with the last link.
     fn remove_file(&self, path: &Path) -> io::Result<()>;
     /// Removes an empty directory.
     fn remove_dir(&self, path: &Path) -> io::Result<()>;
     /// Makes the entries of a directory durable (not the contents of the files in it).
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
-    /// Space of the file system that holds the data directory.
+    /// Returns the total and free space of the file system that holds the data directory.
     fn space(&self) -> io::Result<DiskSpace>;
 }
 
-/// Size of a file system and what is left of it for us.
+/// Total and available space of a file system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskSpace {
-    /// Size, in bytes.
     pub total_bytes: u64,
     /// Bytes that an unprivileged process can still allocate.
     pub free_bytes: u64,
 }
 
-/// An open file. Positions are bytes from its start.
+/// An open file. Positions are byte offsets from its start.
 #[expect(
     clippy::len_without_is_empty,
-    reason = "nobody asks whether a file is empty"
+    reason = "no caller needs `is_empty`"
 )]
 pub trait DiskFile: Send + Sync + 'static {
-    /// Reads up to `buf.len()` bytes; fewer only at the end of the file, 0 behind it.
+    /// Reads up to `buf.len()` bytes: fewer only at the end of the file, and 0 past it.
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
-    /// The same into memory of its own, up to `len` bytes: no zeros are written first where that can be had, which for
-    /// large reads is worth a tenth.
+    /// Like `read_at`, but reads up to `len` bytes into a new buffer. Where possible the buffer is
+    /// not zeroed first, which saves about 10% on large reads.
     fn read_vec(&self, len: usize, position: u64) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; len];
         let read = self.read_at(&mut bytes, position)?;
         bytes.truncate(read);
         Ok(bytes)
     }
-    /// The same from memory alone, without ever waiting for the medium: `WouldBlock` where that is not possible.
+    /// Like `read_at`, but reads only from the page cache. Fails with `WouldBlock` instead of
+    /// waiting for the device.
     fn read_at_now(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
-    /// The same past the page cache, for recovery: what the medium holds, not what a failed write-back left in memory.
-    /// To be called after a `sync`: bytes not yet written back still come from memory.
+    /// Like `read_at`, but bypasses the page cache, so that recovery sees the device's contents and
+    /// not what a failed write-back left in memory. Call it after a `sync`: dirty pages are still
+    /// read from memory.
     fn read_at_medium(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
-    /// Writes all of the slices, one behind the other. After an error any part of them may have been written.
+    /// Writes all slices consecutively. After an error, any part of them may have been written.
     fn write_at(&self, slices: &[&[u8]], position: u64) -> io::Result<()>;
-    /// Makes contents and length durable (fdatasync). Of several callers at once all are told of a failure.
+    /// Makes the contents and length durable (fdatasync). A failure is reported to all concurrent
+    /// callers.
     fn sync(&self) -> io::Result<()>;
-    /// Sets the length; bytes gained are zero.
+    /// Sets the length. Added bytes are zero.
     fn truncate(&self, len: u64) -> io::Result<()>;
-    /// Length in bytes.
     fn len(&self) -> io::Result<u64>;
-    /// Makes the file at least `len` bytes long, with space behind it, so that a sync need not write metadata; bytes
-    /// gained are zero. Best effort: where the file system cannot, the length stays and that is no error; a full one is.
+    /// Preallocates the file to at least `len` bytes, so that a sync need not write metadata. Added
+    /// bytes are zero. Best effort: if the file system does not support it, the call succeeds and
+    /// the length is unchanged. A full file system is an error.
     fn allocate(&self, len: u64) -> io::Result<()>;
 }
 
-/// Makes a directory and those above it, each durable when this returns.
+/// Creates a directory and its ancestors, and makes each durable.
 pub(crate) fn create_dir_all_synced(disk: &dyn Disk, dir: &Path) -> io::Result<()> {
     disk.create_dir_all(dir)?;
-    // From the root down, so that no durable entry is ever without its parent. An old directory may be one that was
-    // made and never synced, so these are synced too.
+    // Sync from the root down, so that every durable entry has a durable parent. Existing
+    // directories are synced too: they may have been created but never synced.
     let above: Vec<&Path> = dir.ancestors().skip(1).collect();
     above
         .into_iter()
@@ -101,7 +107,8 @@ pub(crate) fn create_dir_all_synced(disk: &dyn Disk, dir: &Path) -> io::Result<(
         .try_for_each(|parent| disk.sync_dir(parent))
 }
 
-/// Refuses a path that could leave the data directory. Ours never do: this holds the line if a name ever gets in.
+/// Rejects a path that could escape the data directory. Defense in depth: our paths contain no
+/// client-chosen names.
 fn check_path(path: &Path) -> io::Result<()> {
     if path
         .components()

@@ -1,17 +1,13 @@
-//! What a log shares with the other logs of a data directory.
+//! Resources shared by all logs of a data directory.
 
 use crate::{Disk, FileCache, Journal, MarkStore};
 use std::sync::Arc;
 
-/// What all partitions of a data directory share.
+/// The disk, sync marks, journals and file cache shared by all partitions of a data directory.
 #[derive(Clone)]
 pub struct LogEnv {
-    /// The data directory.
     pub disk: Arc<dyn Disk>,
-    /// Its sync marks.
     pub marks: Arc<MarkStore>,
-    /// Its journals.
     pub journal: Arc<Journal>,
-    /// Its open segment files.
     pub files: Arc<FileCache>,
 }

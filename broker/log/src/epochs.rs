@@ -1,4 +1,5 @@
-//! Leader epochs of a log and where each began: what divergence checks and the context of batches are judged by.
+//! The leader epoch history of a log, used to detect divergence and to validate the epochs of
+//! batches.
 
 use crate::files::Fields;
 use crate::frame::{frame, unframe};
@@ -7,7 +8,7 @@ use std::ops::Range;
 
 const MAGIC: [u8; 4] = *b"HWEP";
 
-/// Epochs with their start offsets; both grow strictly.
+/// Leader epochs with their start offsets. Both strictly increase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Epochs {
     entries: Vec<(LeaderEpoch, Offset)>,
@@ -22,25 +23,27 @@ impl Epochs {
         self.entries.is_empty()
     }
 
-    /// Records that `epoch` begins at `start`. An epoch that began there or later and got no record is forgotten.
+    /// Records that `epoch` starts at `start`. Removes any epoch that started at or after `start`,
+    /// since it has no records.
     pub(crate) fn begin(&mut self, epoch: LeaderEpoch, start: Offset) {
         assert!(
             self.last() < Some(epoch),
-            "leader epochs grow: {:?} then {epoch:?}",
+            "leader epochs must increase: {:?} then {epoch:?}",
             self.last()
         );
         self.truncate(start);
         self.entries.push((epoch, start));
     }
 
-    /// The epoch that the batch at `offset` was written under; `None` below the first.
+    /// Returns the epoch of the batch at `offset`, or `None` before the first epoch.
     pub fn at(&self, offset: Offset) -> Option<LeaderEpoch> {
         let later = self.entries.partition_point(|&(_, start)| start <= offset);
         let (epoch, _) = self.entries.get(later.checked_sub(1)?)?;
         Some(*epoch)
     }
 
-    /// Those that the batches of a range were written under, with where each began; the first may have begun before.
+    /// Returns the epochs that overlap a range, with their start offsets. The first may start
+    /// before the range.
     pub(crate) fn covering(&self, offsets: Range<Offset>) -> Vec<(LeaderEpoch, Offset)> {
         let later = self
             .entries
@@ -51,7 +54,8 @@ impl Epochs {
             .collect()
     }
 
-    /// The largest epoch at or below `epoch`, and the offset at which the next one began (`end`, if none did).
+    /// Returns the largest epoch at or below `epoch` and its end offset: the start of the next
+    /// epoch, or `end` if there is none.
     pub(crate) fn end_of(&self, epoch: LeaderEpoch, end: Offset) -> Option<(LeaderEpoch, Offset)> {
         let later = self.entries.partition_point(|&(known, _)| known <= epoch);
         let (known, _) = self.entries.get(later.checked_sub(1)?)?;
@@ -59,31 +63,32 @@ impl Epochs {
         Some((*known, epoch_end))
     }
 
-    /// Where the first one began.
+    /// Returns the start offset of the first epoch.
     pub(crate) fn start(&self) -> Option<Offset> {
         self.entries.first().map(|&(_, start)| start)
     }
 
-    /// Whether any began at or above `offset`.
+    /// Returns whether any epoch starts at or above `offset`.
     pub(crate) fn any_from(&self, offset: Offset) -> bool {
         self.entries
             .last()
             .is_some_and(|&(_, start)| start >= offset)
     }
 
-    /// Forgets what began at or above `end`.
+    /// Removes the epochs that start at or above `end`.
     pub(crate) fn truncate(&mut self, end: Offset) {
         let kept = self.entries.partition_point(|&(_, start)| start < end);
         self.entries.truncate(kept);
     }
 
-    /// Forgets what began above `end`: an epoch may have begun at the very end and have no record yet.
+    /// Removes the epochs that start above `end`. Keeps one that starts exactly at `end` and has no
+    /// records yet.
     pub(crate) fn truncate_above(&mut self, end: Offset) {
         let kept = self.entries.partition_point(|&(_, start)| start <= end);
         self.entries.truncate(kept);
     }
 
-    /// Forgets epochs that ended at or below `offset`.
+    /// Removes the epochs that end at or below `offset`.
     pub fn forget_below(&mut self, offset: Offset) {
         let later = self.entries.partition_point(|&(_, start)| start <= offset);
         self.entries.drain(..later.saturating_sub(1));
@@ -98,7 +103,7 @@ impl Epochs {
         frame(MAGIC, &payload)
     }
 
-    /// `None` if the bytes are not exactly what [`Epochs::encode`] makes.
+    /// Returns `None` unless the bytes are exactly an output of [`Epochs::encode`].
     pub(crate) fn decode(bytes: &[u8]) -> Option<Epochs> {
         let mut fields = Fields(unframe(MAGIC, bytes).ok()?);
         let mut entries = Vec::new();
@@ -108,7 +113,7 @@ impl Epochs {
         Epochs::checked(&entries)
     }
 
-    /// Adds what `other` says of offsets from `from` on. Below, what stands counts.
+    /// Appends the epochs of `other` for offsets from `from` on. Existing entries are kept.
     pub fn extend(&mut self, other: &Epochs, from: Offset) {
         let first = other.at(from).map(|epoch| (epoch, from));
         let later = other.entries.iter().copied();
@@ -120,12 +125,13 @@ impl Epochs {
         }
     }
 
-    /// The epochs with where each began.
+    /// Returns the epochs with their start offsets.
     pub fn entries(&self) -> &[(LeaderEpoch, Offset)] {
         &self.entries
     }
 
-    /// From epochs with where each began; `None` unless both grow strictly.
+    /// Builds a history from epochs and their start offsets. Returns `None` unless both strictly
+    /// increase.
     pub fn checked(entries: &[(LeaderEpoch, Offset)]) -> Option<Epochs> {
         let grows = entries
             .iter()

@@ -1,59 +1,55 @@
-//! What can go wrong in a log, with the facts as fields.
+//! Errors of log operations.
 
 use headwater_record::Offset;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// Why an operation on a log failed.
+/// The error of a failed log operation.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogError {
-    /// The operating system refused.
+    /// A file system call failed.
     #[error("{action} {path}: {source}")]
     Io {
-        /// What was tried, as a verb.
+        /// The failed operation, as a verb.
         action: &'static str,
-        /// On which file, relative to the data directory.
+        /// Relative to the data directory.
         path: PathBuf,
-        /// What the system said.
         source: io::Error,
     },
-    /// A file that is not derived from others does not verify.
+    /// A file that cannot be rebuilt from others failed verification.
     #[error("{path} is damaged: {detail}")]
     Damaged {
         /// Relative to the data directory.
         path: PathBuf,
-        /// What does not fit.
         detail: String,
     },
     /// The offset is not, or no longer, in the log.
-    #[error("offset {asked} is out of range {start}..={end}")]
+    #[error("offset {requested} is out of range {start}..={end}")]
     OutOfRange {
-        /// The offset asked for.
         asked: Offset,
         /// Log start offset.
         start: Offset,
         /// Log end offset.
         end: Offset,
     },
-    /// The offset is in the log, but not on this disk: it is in the tier.
+    /// The offset is in the log, but only in the tier.
     #[error(
-        "offset {asked} is not on this disk, where the log starts at {local_start}; read it from the tier"
+        "offset {requested} is not on this disk, where the log starts at {local_start}; read it from the tier"
     )]
     NotLocal {
-        /// The offset asked for.
         asked: Offset,
         /// Local start offset.
         local_start: Offset,
     },
-    /// The records were there and cannot be read.
+    /// The records existed but can no longer be read.
     #[error("records {}..{} are damaged", range.start, range.end)]
     DataLoss {
         /// Exactly the offsets that cannot be served.
         range: Range<Offset>,
     },
-    /// The batch is larger than the engine stores.
+    /// The batch exceeds the engine's size limit.
     #[error("batch of {got} bytes is larger than the limit of {max}")]
     TooLarge {
         /// Size of the batch, in bytes.
@@ -61,27 +57,27 @@ pub enum LogError {
         /// The limit, in bytes.
         max: usize,
     },
-    /// What a log was to be seeded with does not fit together.
+    /// The seed for a new log is inconsistent.
     #[error("{path} cannot be seeded: {detail}")]
     Seed {
         /// The partition's directory, relative to the data directory.
         path: PathBuf,
-        /// What does not fit.
         detail: String,
     },
-    /// An earlier I/O error left the handle in doubt.
-    #[error("the log refused further work after an earlier I/O error")]
+    /// The log's state is unknown after an earlier I/O error.
+    #[error("the log is unusable after an earlier I/O error")]
     Failed,
 }
 
 impl LogError {
-    /// No space, or no quota: the log is usable and the append may be tried again when there is room. Never for a sync:
-    /// one that failed is final, whatever the reason.
+    /// Returns whether the disk or quota is full. The log stays usable, and the append can be
+    /// retried once space is free. Always false for a sync: a failed sync is final, whatever the
+    /// cause.
     pub fn is_full(&self) -> bool {
         matches!(self, LogError::Io { action, source, .. } if *action != "sync" && is_full(source))
     }
 
-    /// For `map_err`: an I/O error with what was tried on which file.
+    /// Returns a `map_err` closure that adds the action and path to an I/O error.
     pub(crate) fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> LogError {
         let path = path.to_owned();
         move |source| LogError::Io {
@@ -92,7 +88,7 @@ impl LogError {
     }
 }
 
-/// No space, or no quota.
+/// Returns whether the error means a full disk or an exceeded quota.
 pub fn is_full(error: &io::Error) -> bool {
     matches!(
         error.kind(),

@@ -1,7 +1,8 @@
-//! Open segment files, bounded in number, shared by all partitions of a data directory.
+//! A bounded cache of open segment files, shared by all partitions of a data directory.
 //!
-//! Descriptors do not grow with partitions: a file that nobody has touched for longest is dropped from the cache and
-//! closes when its last reader is done. Readers hold an `Arc`, so eviction never breaks a read.
+//! The number of descriptors does not grow with the number of partitions: the least recently used
+//! file is evicted, and closes when its last reader is done. Readers hold an `Arc`, so eviction
+//! never breaks a read.
 
 use crate::{Disk, DiskFile};
 use std::collections::{BTreeMap, HashMap};
@@ -9,7 +10,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Bounded cache of open files, least recently used out first.
+/// LRU cache of open files.
 pub struct FileCache {
     files_max: usize,
     state: Mutex<State>,
@@ -18,11 +19,12 @@ pub struct FileCache {
 #[derive(Default)]
 struct State {
     open: HashMap<PathBuf, Entry>,
-    /// Every entry of `open` once, by its last use.
+    /// The paths in `open`, ordered by last use.
     by_use: BTreeMap<u64, PathBuf>,
-    /// Number of uses so far: the clock of `by_use`.
+    /// Logical clock for `by_use`: the number of uses so far.
     uses: u64,
-    /// Grows with every `forget`: a file opened before and inserted after it may be the one forgotten.
+    /// Incremented on every invalidation. A file opened before an invalidation must not be inserted
+    /// after it: it may be stale.
     forgotten: u64,
 }
 
@@ -32,7 +34,7 @@ struct Entry {
 }
 
 impl FileCache {
-    /// A cache of at most `open_files_max` files (at least 1).
+    /// Creates a cache of at most `open_files_max` files (at least 1).
     pub fn new(open_files_max: usize) -> FileCache {
         FileCache {
             files_max: open_files_max.max(1),
@@ -40,12 +42,12 @@ impl FileCache {
         }
     }
 
-    /// The file, opened if it is not open yet. Never creates one: an absent file is `NotFound`.
+    /// Returns the cached file, or opens it. Never creates one: an absent file is `NotFound`.
     pub fn get(&self, disk: &dyn Disk, path: &Path) -> io::Result<Arc<dyn DiskFile>> {
         self.get_or_open(path, || disk.open(path, false))
     }
 
-    /// The file, if it is open.
+    /// Returns the file only if it is cached.
     pub(crate) fn get_open(&self, path: &Path) -> Option<Arc<dyn DiskFile>> {
         self.lock().touch(path)
     }
@@ -62,8 +64,8 @@ impl FileCache {
             }
             state.forgotten
         };
-        // Opened without the lock, so that a slow disk delays nobody else. Two callers may open the same file at
-        // once: one handle stays in the cache, both work.
+        // Open without the lock, so that a slow disk does not block other callers. If two callers
+        // open the same file concurrently, one handle is cached and both work.
         let file = open()?;
         let mut state = self.lock();
         if state.forgotten == forgotten {
@@ -72,19 +74,19 @@ impl FileCache {
         Ok(file)
     }
 
-    /// Puts a file in that the caller has just created, so that the first read need not open it again.
+    /// Caches a newly created file, so that the first read need not reopen it.
     pub fn put(&self, path: &Path, file: Arc<dyn DiskFile>) {
         self.lock().insert(path, file, self.files_max);
     }
 
-    /// Drops the file, before it is removed or renamed. Handles that readers hold stay usable.
+    /// Evicts a file. Call this before removing or renaming it. Readers' handles stay usable.
     pub fn forget(&self, path: &Path) {
         let mut state = self.lock();
         state.forgotten += 1;
         state.drop_entry(path);
     }
 
-    /// Drops every file below a directory, before that is removed or renamed.
+    /// Evicts every file under a directory. Call this before removing or renaming the directory.
     pub fn forget_dir(&self, dir: &Path) {
         let mut state = self.lock();
         state.forgotten += 1;
@@ -99,13 +101,13 @@ impl FileCache {
         }
     }
 
-    /// Files open now; at most the bound.
+    /// Returns the number of cached files.
     pub fn open_files(&self) -> usize {
         self.lock().open.len()
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        // No code that can panic runs under the lock with the maps half changed.
+        // Poisoning is harmless: nothing can panic while the maps are inconsistent.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -117,7 +119,7 @@ impl State {
         let path = self
             .by_use
             .remove(&entry.last_use)
-            .expect("every open file has its use");
+            .expect("every open file is in the LRU order");
         entry.last_use = self.uses;
         self.by_use.insert(self.uses, path);
         Some(Arc::clone(&entry.file))
@@ -129,7 +131,7 @@ impl State {
             let (_, oldest) = self
                 .by_use
                 .pop_first()
-                .expect("every open file has its use");
+                .expect("every open file is in the LRU order");
             self.open.remove(&oldest);
         }
         self.uses += 1;
@@ -144,7 +146,7 @@ impl State {
         assert_eq!(
             self.open.len(),
             self.by_use.len(),
-            "each open file has exactly one use"
+            "each open file is in the LRU order exactly once"
         );
     }
 

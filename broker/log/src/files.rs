@@ -1,4 +1,4 @@
-//! Names of a partition's files, and what is read and written of the small ones (`docs/format/log.md`).
+//! File names of a partition, and helpers to read and write its small files (`docs/format/log.md`).
 
 use crate::limits::SMALL_FILE_BYTES_MAX;
 use crate::{Disk, LogError, PartitionKey};
@@ -16,10 +16,10 @@ pub(crate) const LOG: &str = "log";
 pub(crate) const INDEX: &str = "index";
 pub(crate) const TIME_INDEX: &str = "timeindex";
 pub(crate) const PRODUCERS: &str = "producers";
-/// Ending of a file that is not finished: removed when a log is opened.
+/// Extension of an incomplete file. Such files are removed when a log is opened.
 pub(crate) const TEMPORARY: &str = "tmp";
 
-/// Where a partition lives: `topics/<uuid>/<index>`.
+/// Returns a partition's directory: `topics/<uuid>/<index>`.
 pub(crate) fn partition_dir(key: PartitionKey) -> PathBuf {
     PathBuf::from(format!("topics/{}/{}", key.topic, key.index))
 }
@@ -29,22 +29,22 @@ pub(crate) fn at_offset(key: PartitionKey, offset: Offset, extension: &str) -> P
     named(key, &offset_name(offset, extension))
 }
 
-/// The last part of that.
+/// Returns the file name part of [`at_offset`].
 pub(crate) fn offset_name(offset: Offset, extension: &str) -> String {
     format!("{:020}.{extension}", offset.get())
 }
 
-/// A file with a fixed name in the partition's directory.
+/// Returns the path of a file with a fixed name in the partition's directory.
 pub(crate) fn named(key: PartitionKey, name: &str) -> PathBuf {
     PathBuf::from(format!("topics/{}/{}/{name}", key.topic, key.index))
 }
 
-/// The directories whose entries make a partition reachable, the innermost first.
+/// Returns the partition's directory and its ancestors, innermost first.
 pub(crate) fn dirs_to_root(key: PartitionKey) -> Vec<PathBuf> {
     partition_dir(key).ancestors().map(Path::to_owned).collect()
 }
 
-/// Offset and extension of a name made by [`at_offset`].
+/// Parses the offset and extension of a name built by [`at_offset`].
 pub(crate) fn parse_name(name: &str) -> Option<(Offset, &str)> {
     let (digits, extension) = name.split_once('.')?;
     if digits.len() != 20 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -54,7 +54,8 @@ pub(crate) fn parse_name(name: &str) -> Option<(Offset, &str)> {
     Some((Offset::from_i64(offset)?, extension))
 }
 
-/// The whole of a small file; `None` if it is absent, or larger than any of ours.
+/// Reads a whole small file. Returns `None` if it is absent or larger than
+/// [`SMALL_FILE_BYTES_MAX`].
 pub(crate) fn read_small(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>, LogError> {
     let file = match disk.open(path, false) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -72,7 +73,8 @@ pub(crate) fn read_small(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>
     Ok(Some(bytes))
 }
 
-/// Replaces a file by a temporary one and a rename. `sync`: also durable when this returns, directory included.
+/// Atomically replaces a file by renaming a temporary one. With `sync`, also syncs the file and its
+/// directory.
 pub(crate) fn replace(
     disk: &dyn Disk,
     path: &Path,
@@ -93,7 +95,7 @@ pub(crate) fn replace(
         disk.rename(&temporary, path)
     })();
     if let Err(source) = written {
-        // Best effort: what is left is removed when the log is opened.
+        // Best effort: a leftover is removed when the log is opened.
         let _ = disk.remove_file(&temporary);
         return Err(LogError::io("write", path)(source));
     }
@@ -103,16 +105,16 @@ pub(crate) fn replace(
     }
 }
 
-/// Makes the entries of directories durable, which are given from the innermost to the root.
+/// Syncs directories, given innermost first.
 pub(crate) fn sync_dirs(disk: &dyn Disk, dirs: &[PathBuf]) -> Result<(), LogError> {
-    // From the root down, so that no durable entry is ever without its parent.
+    // Sync from the root down, so that every durable entry has a durable parent.
     for dir in dirs.iter().rev() {
         disk.sync_dir(dir).map_err(LogError::io("sync", dir))?;
     }
     Ok(())
 }
 
-/// Removes a file; one that is gone already is no error.
+/// Removes a file if it exists.
 pub(crate) fn remove(disk: &dyn Disk, path: &Path) -> Result<(), LogError> {
     match disk.remove_file(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -120,7 +122,7 @@ pub(crate) fn remove(disk: &dyn Disk, path: &Path) -> Result<(), LogError> {
     }
 }
 
-/// Reads little-endian fields off the front of foreign bytes; `None` behind the end.
+/// Reads little-endian fields from the front of untrusted bytes. Returns `None` past the end.
 pub(crate) struct Fields<'a>(pub(crate) &'a [u8]);
 
 impl Fields<'_> {
@@ -149,14 +151,14 @@ impl Fields<'_> {
     }
 }
 
-/// What stands in a partition's directory. Names that are none of ours are left alone.
+/// The files in a partition's directory, by kind. Unknown names are ignored.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
     /// Base offsets of the segments, in order.
     pub(crate) segments: Vec<Offset>,
     /// Offsets of the producer snapshots, in order.
     pub(crate) producers: Vec<Offset>,
-    /// Files that were never finished.
+    /// Incomplete temporary files.
     pub(crate) temporary: Vec<String>,
     pub(crate) epochs: bool,
     pub(crate) append_times: bool,
@@ -165,7 +167,7 @@ pub(crate) struct Names {
 }
 
 impl Names {
-    /// Sorts a listing.
+    /// Classifies a directory listing.
     pub(crate) fn of(listing: Vec<(String, bool)>) -> Names {
         let mut names = Names::default();
         for (name, is_dir) in listing {
@@ -183,7 +185,7 @@ impl Names {
                 _ => {}
             }
         }
-        // Twenty digits sort as numbers do, but the order is the disk's promise, not ours.
+        // Zero-padded names already sort numerically, but do not rely on the disk's listing order.
         names.segments.sort_unstable();
         names.producers.sort_unstable();
         names

@@ -1,45 +1,43 @@
-//! The frame of the small files of a log and of the tier's objects: magic, version, payload length, CRC-32C of those and
-//! of the payload; payload. Numbers are little endian.
+//! Framing of a log's small files and of the tier's objects: magic, version, payload length,
+//! CRC-32C of those fields and the payload, then the payload. Numbers are little-endian.
 
 use crate::checksum::{crc32c, crc32c_append};
 use crate::files::Fields;
 
-/// Bytes before the payload.
+/// Size of the header that precedes the payload.
 const FRAME_BYTES: usize = 16;
 const VERSION: u32 = 1;
 
-/// What is wrong with a frame.
+/// The error of decoding a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
-    /// There are fewer bytes than any frame has.
+    /// The input is shorter than a frame header.
     #[error("{got} bytes are too short for a frame")]
     NoFrame {
-        /// So many.
+        /// Input length in bytes.
         got: usize,
     },
-    /// It is the frame of something else.
+    /// The frame belongs to another kind of file.
     #[error("the magic number is wrong")]
     Magic,
-    /// It was written by a newer release.
-    #[error("version {got} is not known; {VERSION} is: use a newer release")]
+    /// The frame was written by a newer release.
+    #[error("version {got} is not supported (expected {VERSION}): use a newer release")]
     Version {
-        /// The version that it has.
         got: u32,
     },
-    /// It was cut, or something follows it.
-    #[error("{got} of {expected} bytes are there")]
+    /// The frame is truncated or has trailing bytes.
+    #[error("payload has {got} bytes, expected {expected}")]
     Length {
-        /// Bytes of payload that are there.
+        /// Actual payload length.
         got: usize,
-        /// Bytes that it should have.
+        /// Payload length according to the header.
         expected: u32,
     },
-    /// A byte is another than was written.
     #[error("the checksum does not match")]
     Checksum,
 }
 
-/// Puts a payload, of less than 4 GiB, into a frame.
+/// Wraps a payload of less than 4 GiB in a frame.
 pub fn frame(magic: [u8; 4], payload: &[u8]) -> Vec<u8> {
     let length = u32::try_from(payload.len()).expect("frames are bounded");
     let mut bytes = Vec::with_capacity(FRAME_BYTES + payload.len());
@@ -52,7 +50,7 @@ pub fn frame(magic: [u8; 4], payload: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// The payload of a frame that fills `bytes` exactly.
+/// Verifies a frame that fills `bytes` exactly and returns its payload.
 pub fn unframe(magic: [u8; 4], bytes: &[u8]) -> Result<&[u8], FrameError> {
     let got = bytes.len();
     let no_frame = FrameError::NoFrame { got };

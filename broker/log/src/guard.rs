@@ -1,44 +1,47 @@
-//! Disk guard: stops produce before the disk is full, and keeps a reserve for what must work even then.
+//! Disk guard: stops produce before the disk is full, and keeps a reserve for operations that must
+//! still work then.
 //!
-//! A reserve file takes space while all is well. When even metadata or a deletion meets ENOSPC it is given up
-//! ([`DiskGuard::release_reserve`]), and taken again once there is room. Space that the reserve lacks is not free: produce
-//! does not come back on it.
+//! A reserve file occupies space during normal operation. When even a metadata write or a deletion
+//! hits ENOSPC, the reserve is released ([`DiskGuard::release_reserve`]), and it is reallocated
+//! once there is free space. Space owed to the reserve does not count as free, so releasing it does
+//! not resume produce.
 
 use crate::{Disk, DiskFile, DiskSpace, LogError};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Holds nothing but space.
+/// A file that only occupies space.
 const RESERVE_FILE: &str = "reserve";
 
-/// Empty, and there while the disk is full: between the waters the next start goes on as this one did.
+/// An empty marker file that exists while the disk is full. It preserves the state across a restart
+/// when free space is between the watermarks.
 const FULL_FILE: &str = "full";
 
-/// Piece in which the reserve is written where the file system cannot allocate.
+/// Chunk size for writing the reserve if the file system cannot preallocate.
 const ZEROS_BYTES: usize = 1 << 20;
 
-/// When the disk counts as full. `low_bytes <= high_bytes`.
+/// Thresholds for treating the disk as full. `low_bytes <= high_bytes`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GuardLimits {
     /// Size of the reserve file.
     pub reserve_bytes: u64,
-    /// Low water: with less than this free the disk is full.
+    /// Low watermark: the disk becomes full when less than this is free.
     pub low_bytes: u64,
-    /// High water: with this much free it no longer is.
+    /// High watermark: the disk stops being full when this much is free.
     pub high_bytes: u64,
 }
 
-/// Whether produce is taken.
+/// Whether produce requests are accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskState {
-    /// There is room.
+    /// There is enough free space.
     Ok,
-    /// Produce is refused; reads, metadata, delete-records and deletions go on.
+    /// Produce is rejected. Reads, metadata changes, delete-records and deletions continue.
     Full,
 }
 
-/// What to do, given the space: a pure function, so that every case is a line in a test.
+/// The result of [`decide`], a pure function so that every case is easy to test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Decision {
     state: DiskState,
@@ -59,7 +62,8 @@ fn decide(limits: GuardLimits, state: DiskState, held_bytes: u64, space: DiskSpa
     }
 }
 
-/// Watches the space of a data directory. The shell calls [`DiskGuard::check`] every second or so.
+/// Monitors the free space of a data directory. The shell calls [`DiskGuard::check`] about once a
+/// second.
 pub struct DiskGuard {
     disk: Arc<dyn Disk>,
     limits: GuardLimits,
@@ -69,18 +73,19 @@ pub struct DiskGuard {
 }
 
 impl DiskGuard {
-    /// Takes the reserve if there is room for it. A full disk is no error: reads and deletions must go on.
+    /// Allocates the reserve if there is space for it. A full disk is not an error: reads and
+    /// deletions must keep working.
     pub fn open(disk: Arc<dyn Disk>, limits: GuardLimits) -> Result<DiskGuard, LogError> {
         assert!(
             limits.low_bytes <= limits.high_bytes,
-            "low water is below high water"
+            "the low watermark must not exceed the high watermark"
         );
         let reserve = disk
             .open(Path::new(RESERVE_FILE), true)
             .map_err(failed("open"))?;
         let held_bytes = reserve.len().map_err(failed("open"))?;
         let was_full = disk.exists(Path::new(FULL_FILE));
-        let state = match was_full.map_err(failed("look for"))? {
+        let state = match was_full.map_err(failed("stat"))? {
             true => DiskState::Full,
             false => DiskState::Ok,
         };
@@ -98,17 +103,18 @@ impl DiskGuard {
         Ok(guard)
     }
 
-    /// The state found by the last check.
+    /// Returns the state as of the last check.
     pub fn state(&self) -> DiskState {
         self.state
     }
 
-    /// Bytes in the reserve file now: all or none of `GuardLimits::reserve_bytes`, apart from a crash while it was taken.
+    /// Returns the current size of the reserve file: `GuardLimits::reserve_bytes` or 0, unless a
+    /// crash interrupted its allocation.
     pub fn reserve_held_bytes(&self) -> u64 {
         self.held_bytes
     }
 
-    /// Looks at the space and takes the reserve if it is missing and there is room again. Blocking.
+    /// Checks the free space, and reallocates a missing reserve if there is space for it. Blocking.
     pub fn check(&mut self) -> Result<DiskState, LogError> {
         let space = self.disk.space().map_err(failed("measure"))?;
         let decision = decide(self.limits, self.state, self.held_bytes, space);
@@ -119,12 +125,13 @@ impl DiskGuard {
         Ok(self.state)
     }
 
-    /// A write has met ENOSPC: the disk is full, whatever the last check found.
+    /// Marks the disk as full after a write hit ENOSPC, regardless of the last check.
     pub fn met_full(&mut self) {
         self.turn(DiskState::Full);
     }
 
-    /// Notes the state for the next start, which finds out by itself if there is no room for the note.
+    /// Sets the state and persists it for the next start. If the marker file cannot be created, the
+    /// next start relies on its own check.
     fn turn(&mut self, state: DiskState) {
         if std::mem::replace(&mut self.state, state) == state {
             return;
@@ -135,12 +142,12 @@ impl DiskGuard {
             DiskState::Ok => self.disk.remove_file(path),
         };
         if let Err(error) = noted {
-            tracing::debug!(%error, "whether the disk is full could not be noted");
+            tracing::debug!(%error, "cannot update the disk-full marker file");
         }
     }
 
-    /// Gives the reserve up, so that metadata, a checkpoint or a deletion that met ENOSPC can be tried again. Returns the
-    /// bytes that became free; 0 if there was nothing left to give. Blocking.
+    /// Releases the reserve, so that a metadata write, checkpoint or deletion that hit ENOSPC can
+    /// be retried. Returns the bytes freed, 0 if it was already released. Blocking.
     pub fn release_reserve(&mut self) -> Result<u64, LogError> {
         self.turn(DiskState::Full);
         let held_bytes = self.held_bytes;
@@ -150,8 +157,8 @@ impl DiskGuard {
         Ok(held_bytes)
     }
 
-    /// Gives the reserve up if less than its size is free. To be called by a start before it writes anything: recovery
-    /// needs room, and before it is done nothing can be deleted. Blocking.
+    /// Releases the reserve if free space is less than its size. Call this at startup before any
+    /// write: recovery needs space, and nothing can be deleted until it is done. Blocking.
     pub fn make_room(&mut self) -> Result<(), LogError> {
         let space = self.disk.space().map_err(failed("measure"))?;
         if space.free_bytes < self.limits.reserve_bytes {
@@ -166,7 +173,7 @@ impl DiskGuard {
                 self.held_bytes = self.limits.reserve_bytes;
                 Ok(())
             }
-            // Somebody else took the room since it was measured.
+            // Another writer used the space since it was measured.
             Err(error) if error.kind() == io::ErrorKind::StorageFull => {
                 self.turn(DiskState::Full);
                 self.shrink(0)
@@ -176,14 +183,14 @@ impl DiskGuard {
     }
 
     fn shrink(&mut self, len: u64) -> Result<(), LogError> {
-        self.reserve.truncate(len).map_err(failed("cut"))?;
+        self.reserve.truncate(len).map_err(failed("truncate"))?;
         self.reserve.sync().map_err(failed("sync"))?;
         self.held_bytes = len;
         Ok(())
     }
 }
 
-/// Makes the file really take `len` bytes.
+/// Makes the file physically occupy `len` bytes.
 fn fill(file: &dyn DiskFile, len: u64) -> io::Result<()> {
     file.allocate(len)?;
     let zeros = vec![0; ZEROS_BYTES];
@@ -209,7 +216,7 @@ fn failed(action: &'static str) -> impl FnOnce(io::Error) -> LogError {
 mod tests {
     use super::*;
     use crate::sim::{Fault, SimDisk, SimOp};
-    use DiskState::{Full, Ok as Room};
+    use DiskState::{Full, Ok as HasSpace};
 
     const LIMITS: GuardLimits = GuardLimits {
         reserve_bytes: 40_960,
@@ -217,7 +224,7 @@ mod tests {
         high_bytes: 163_840,
     };
 
-    /// A disk of that many pages, with a guard and a file to fill it with.
+    /// Returns a disk with this many pages, its guard, and a file for filling it.
     fn setup(pages: u64) -> (SimDisk, DiskGuard, Arc<dyn DiskFile>) {
         let disk = SimDisk::new(1);
         disk.set_capacity(pages * 4096);
@@ -244,15 +251,15 @@ mod tests {
                 "{free_bytes} free"
             );
         };
-        check(Room, 40_960, 81_920, (Room, false));
-        check(Room, 40_960, 81_919, (Full, false));
+        check(HasSpace, 40_960, 81_920, (HasSpace, false));
+        check(HasSpace, 40_960, 81_919, (Full, false));
         check(Full, 40_960, 163_839, (Full, false));
-        check(Full, 40_960, 163_840, (Room, false));
+        check(Full, 40_960, 163_840, (HasSpace, false));
         check(Full, 0, 163_840, (Full, true));
-        check(Full, 0, 204_800, (Room, true));
-        check(Room, 0, 122_879, (Full, false));
-        check(Room, 0, 0, (Full, false));
-        check(Room, 10, u64::MAX, (Room, true));
+        check(Full, 0, 204_800, (HasSpace, true));
+        check(HasSpace, 0, 122_879, (Full, false));
+        check(HasSpace, 0, 0, (Full, false));
+        check(HasSpace, 10, u64::MAX, (HasSpace, true));
     }
 
     #[test]
@@ -260,7 +267,7 @@ mod tests {
         let (disk, guard, _file) = setup(100);
         assert_eq!(guard.reserve_held_bytes(), LIMITS.reserve_bytes);
         assert_eq!(free(&disk), 90 * 4096);
-        assert_eq!(guard.state(), Room);
+        assert_eq!(guard.state(), HasSpace);
     }
 
     #[test]
@@ -272,15 +279,15 @@ mod tests {
         assert_eq!(
             guard.check().unwrap(),
             Full,
-            "between the waters nothing changes"
+            "the state is unchanged between the watermarks"
         );
         file.truncate(50 * 4096).unwrap();
-        assert_eq!(guard.check().unwrap(), Room);
+        assert_eq!(guard.check().unwrap(), HasSpace);
         file.allocate(70 * 4096).unwrap();
         assert_eq!(
             guard.check().unwrap(),
-            Room,
-            "between the waters nothing changes"
+            HasSpace,
+            "the state is unchanged between the watermarks"
         );
     }
 
@@ -293,7 +300,7 @@ mod tests {
         assert_eq!((guard.state(), free(&disk)), (Full, LIMITS.reserve_bytes));
         assert_eq!(guard.release_reserve().unwrap(), 0);
         assert_eq!(guard.check().unwrap(), Full);
-        assert_eq!(guard.reserve_held_bytes(), 0, "there is no room for it yet");
+        assert_eq!(guard.reserve_held_bytes(), 0, "there is no space for the reserve yet");
 
         file.truncate(70 * 4096).unwrap();
         assert_eq!(
@@ -303,7 +310,7 @@ mod tests {
         );
         assert_eq!(guard.reserve_held_bytes(), LIMITS.reserve_bytes);
         file.truncate(50 * 4096).unwrap();
-        assert_eq!(guard.check().unwrap(), Room);
+        assert_eq!(guard.check().unwrap(), HasSpace);
     }
 
     #[test]
@@ -335,7 +342,7 @@ mod tests {
         assert_eq!(guard.check().unwrap(), Full);
         assert_eq!((disk.struck(fault), guard.reserve_held_bytes()), (1, 0));
         drop(file);
-        assert_eq!(guard.check().unwrap(), Room);
+        assert_eq!(guard.check().unwrap(), HasSpace);
         assert_eq!(guard.reserve_held_bytes(), LIMITS.reserve_bytes);
     }
 
@@ -351,7 +358,7 @@ mod tests {
         assert_eq!((guard.reserve_held_bytes(), free(&disk)), (4096, 99 * 4096));
         guard.met_full();
         assert_eq!(guard.state(), Full);
-        assert_eq!(guard.check().unwrap(), Room);
+        assert_eq!(guard.check().unwrap(), HasSpace);
     }
 
     #[test]
@@ -360,7 +367,7 @@ mod tests {
         disk.inject(Fault::once(SimOp::Truncate).on_path(RESERVE_FILE));
         let error = guard.release_reserve().unwrap_err();
         assert!(
-            matches!(error, LogError::Io { action: "cut", .. }),
+            matches!(error, LogError::Io { action: "truncate", .. }),
             "{error}"
         );
     }
@@ -373,7 +380,7 @@ mod tests {
                 .unwrap()
                 .state()
         };
-        assert_eq!(between(), Room);
+        assert_eq!(between(), HasSpace);
         file.write_at(&[&[7; 40 * 4096]], 0).unwrap();
         assert_eq!(guard.check().unwrap(), Full);
         file.truncate(20 * 4096).unwrap();
@@ -384,6 +391,6 @@ mod tests {
         );
         assert_eq!((guard.check().unwrap(), between()), (Full, Full));
         file.truncate(0).unwrap();
-        assert_eq!((guard.check().unwrap(), between()), (Room, Room));
+        assert_eq!((guard.check().unwrap(), between()), (HasSpace, HasSpace));
     }
 }

@@ -1,5 +1,5 @@
-//! Work that must not run in a turn: it syncs. Each job carries what it needs, so it runs on another thread while turns
-//! go on.
+//! Jobs that sync and therefore must not run within a step. Each job is self-contained, so it can
+//! run on another thread while steps continue.
 
 use crate::config::PartitionKey;
 use crate::files::{self, LOG, PRODUCERS, START};
@@ -16,23 +16,22 @@ use std::sync::atomic::Ordering;
 
 /// Files and directories to sync so that everything below `end` is durable.
 pub struct SyncJob {
-    /// The partition.
     pub key: PartitionKey,
-    /// What [`crate::Log::synced`] is told when the job has run.
+    /// The offset to pass to [`crate::Log::synced`] after the job has run.
     pub end: Offset,
     pub(crate) disk: Arc<dyn Disk>,
-    /// Segments by their base offset.
+    /// Segment files with their base offsets.
     pub(crate) files: Vec<(Offset, Arc<dyn DiskFile>)>,
     /// Innermost first.
     pub(crate) dirs: Vec<PathBuf>,
     pub(crate) shared: Arc<Shared>,
-    /// The log's generation when the job was taken.
+    /// The log's generation when the job was created.
     pub(crate) generation: u64,
-    /// All that is to be synced, if it lies in one segment whose name is durable.
+    /// All unsynced data, if it is in a single segment whose directory entry is durable.
     pub(crate) run: Option<Run>,
 }
 
-/// Bytes of a segment that are not synced yet.
+/// A contiguous range of unsynced bytes in one segment.
 pub(crate) struct Run {
     pub(crate) file: Arc<dyn DiskFile>,
     /// The segment's base offset.
@@ -43,20 +42,20 @@ pub(crate) struct Run {
 }
 
 impl SyncJob {
-    /// Bytes that the journal would have to take in place of a sync; `None` if they are too many for that, or if more
-    /// than appends to one segment has to be synced.
+    /// Returns the number of bytes to journal instead of syncing. Returns `None` if there are too
+    /// many, or if the job covers more than appends to one segment.
     pub fn journal_bytes(&self) -> Option<u64> {
         let bytes = self.run.as_ref().map(|run| run.to - run.from)?;
         (bytes <= JOURNAL_RUN_BYTES_MAX).then_some(bytes)
     }
 
-    /// Whether the log was cut since: then the job counts for nothing.
+    /// Returns whether the log was truncated after the job was created, which invalidates the job.
     pub(crate) fn is_cut(&self) -> bool {
         self.shared.generation.load(Ordering::Acquire) != self.generation
     }
 
-    /// What is to be synced, read back. `None` if that is not for the journal, or not what was written: whoever syncs
-    /// the file is told why.
+    /// Reads back the unsynced bytes. Returns `None` if they cannot be journaled, or differ from
+    /// what was written; the fallback sync of the file then reports the error.
     pub(crate) fn journal_run(&self) -> Result<Option<(&Run, Bytes)>, LogError> {
         let Some((run, len)) = self.run.as_ref().zip(self.journal_bytes()) else {
             return Ok(None);
@@ -76,7 +75,8 @@ impl SyncJob {
         Ok((end == self.end).then_some((run, bytes)))
     }
 
-    /// Syncs. After an error nothing is known of what is durable: the data directory is lost for this process.
+    /// Syncs the files and directories. After an error, durability is unknown and this process must
+    /// stop using the data directory.
     pub fn run(&self) -> Result<(), LogError> {
         for (base, file) in &self.files {
             file.sync()
@@ -93,15 +93,14 @@ impl SyncJob {
 /// Writes the epochs file and syncs it, before the first append of an epoch.
 #[must_use]
 pub struct EpochJob {
-    /// The partition.
     pub key: PartitionKey,
-    /// What [`crate::Log::epoch_begun`] is told when the job has run.
+    /// The epoch to pass to [`crate::Log::epoch_begun`] after the job has run.
     pub epoch: LeaderEpoch,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) shared: Arc<Shared>,
-    /// Version and contents; `None` if the file holds the epoch already.
+    /// Version and contents of the file; `None` if it already contains the epoch.
     pub(crate) file: Option<(u64, Vec<u8>)>,
-    /// Above the partition's own, innermost first.
+    /// Ancestors of the partition's directory to sync, innermost first.
     pub(crate) dirs: Vec<PathBuf>,
 }
 
@@ -119,25 +118,23 @@ impl EpochJob {
     }
 }
 
-/// Makes a log start and a local start durable.
+/// Persists the log start offset and the local start offset.
 #[must_use]
 pub struct StartJob {
-    /// The partition.
     pub key: PartitionKey,
-    /// The log start offset.
     pub log_start: Offset,
-    /// The local start offset, at or above it.
+    /// At or above `log_start`.
     pub local_start: Offset,
-    /// Base of the first segment that stays.
+    /// Base offset of the first retained segment.
     pub(crate) kept_from: Offset,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) shared: Arc<Shared>,
-    /// Above the partition's own, innermost first.
+    /// Ancestors of the partition's directory to sync, innermost first.
     pub(crate) dirs: Vec<PathBuf>,
 }
 
 impl StartJob {
-    /// Writes and syncs both numbers, each as far as no later one has been written already. Jobs may run in any order.
+    /// Writes and syncs both offsets. Neither ever moves back, so jobs may run in any order.
     pub fn run(&self) -> Result<(), LogError> {
         self.shared.write_starts(|durable| {
             let starts = durable.later(Starts::new(self.log_start, self.local_start));
@@ -152,12 +149,12 @@ impl StartJob {
         })
     }
 
-    /// The snapshot of the producer state where the log begins on this disk is derived only as long as the batches before
-    /// it are there. The `start` file's directory is its own.
+    /// Syncs the producer snapshot at the first retained segment: it cannot be rebuilt once the
+    /// earlier batches are deleted. Its directory is synced with the `start` file.
     fn sync_producers(&self) -> Result<(), LogError> {
         let path = files::at_offset(self.key, self.kept_from, PRODUCERS);
         match self.disk.open(&path, false) {
-            // It could not be written, or an older program has taken it for replaced.
+            // The snapshot could not be written, or an older release removed it as superseded.
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             opened => opened
                 .and_then(|file| file.sync())

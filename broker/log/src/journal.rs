@@ -1,9 +1,9 @@
-//! The journal: one sync for small appends to many partitions (`docs/format/journal.md`).
+//! The journal: a single sync for small appends to many partitions (`docs/format/journal.md`).
 //!
-//! Segments are written as always, and what a sync would have to bring to the medium is written to the journal as well,
-//! which is synced alone. The segments follow at the next checkpoint, which all frames before it have to wait for. After
-//! a crash the frames that waited are written to their segments again, before anything opens a log: from there on all is
-//! as if each segment had been synced by itself.
+//! Segments are written as usual. Their unsynced bytes are also written to the journal, and only
+//! the journal is synced. The segments are synced at the next checkpoint, and until then their
+//! frames are needed. After a crash, those frames are replayed into their segments before any log
+//! is opened, so the result is the same as if each segment had been synced.
 
 mod frame;
 mod replay;
@@ -28,17 +28,18 @@ pub use replay::JournalReport;
 
 const JOURNAL_DIR: &str = "journal";
 
-/// A journal is begun where the disk has so many times its size free.
+/// A journal is created only if this multiple of its size is free on the disk.
 const FREE_SHARE: u64 = 4;
 
 fn block_path(shard: usize, block: usize) -> PathBuf {
     Path::new(JOURNAL_DIR).join(format!("shard-{shard}-{block}"))
 }
 
-/// The journals of a data directory, one for each shard. Thread safe.
+/// The journals of a data directory, one per shard. Thread-safe.
 ///
-/// A journal is two blocks of a fixed size that take turns. Each group of appends is one frame, synced before the next
-/// one is written. A block is used again when no frame in it is needed, and when a later frame, synced, says so.
+/// A journal alternates between two fixed-size blocks. Each group of appends is one frame, which is
+/// synced before the next is written. A block is reused once none of its frames is needed and a
+/// later synced frame records that.
 pub struct Journal {
     disk: Arc<dyn Disk>,
     limits: JournalLimits,
@@ -46,18 +47,18 @@ pub struct Journal {
     lanes: Vec<Lane>,
 }
 
-/// How large a journal may grow.
+/// Size limits of a journal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct JournalLimits {
-    /// Bytes of one of its two blocks.
+    /// Size of each of the two blocks.
     pub block_bytes: u64,
-    /// Segments that may wait for a checkpoint: their descriptors are held until then. It begins at half of them; what
-    /// would be more is synced where it is.
+    /// Maximum number of segments waiting for a checkpoint; their descriptors stay open until then.
+    /// A checkpoint starts at half this number. Further segments are synced directly.
     pub files_max: usize,
 }
 
 impl JournalLimits {
-    /// For those who write next to nothing: a MiB, 64 segments.
+    /// Limits for very light workloads: 1 MiB blocks and 64 segments.
     pub const SMALL: JournalLimits = JournalLimits {
         block_bytes: 1 << 20,
         files_max: 64,
@@ -72,15 +73,15 @@ struct Lane {
 struct State {
     active: Block,
     other: Block,
-    /// Where the next frame goes in the active block.
+    /// Position of the next frame in the active block.
     position: u64,
     /// Number of the next frame.
     next: u64,
-    /// Frames below are not needed any more.
+    /// Frames numbered below this are no longer needed.
     live_from: u64,
-    /// The same, as the last frame says.
+    /// The `live_from` recorded in the last written frame.
     written_live_from: u64,
-    /// Segments with bytes that are on the medium only here.
+    /// Segments with bytes that are durable only in the journal.
     dirty: Files,
     checkpoint_is_running: bool,
     failed: bool,
@@ -89,18 +90,18 @@ struct State {
 struct Block {
     number: usize,
     file: Option<Arc<dyn DiskFile>>,
-    /// Number of the last frame in it; 0 if there is none.
+    /// Number of the block's last frame; 0 if it has none.
     last: u64,
 }
 
-/// Segments by their base offset, with their handles: a handle that closed could take the error of a failed write-back
-/// with it.
+/// Open segment files by partition and base offset. They stay open because closing a handle could
+/// lose a write-back error.
 type Files = HashMap<(PartitionKey, Offset), Arc<dyn DiskFile>>;
 
 impl Journal {
-    /// Writes what the journals hold back to where it belongs, durably, raises the marks of those partitions, and begins
-    /// new journals, which take no room until they are written to. To be called before any log is opened. `salt` is drawn
-    /// at random: who writes records must not be able to write what looks like a frame.
+    /// Durably replays the journals into their segments, raises those partitions' sync marks, and
+    /// starts new journals, which use no space until first written. Call this before opening any
+    /// log. `salt` must be random, so that a producer cannot write records that look like a frame.
     pub fn open(
         disk: Arc<dyn Disk>,
         marks: &MarkStore,
@@ -132,14 +133,16 @@ impl Journal {
         Ok((journal, report))
     }
 
-    /// Whether [`Journal::open`] would report lost frames. Changes nothing.
+    /// Returns whether [`Journal::open`] would report lost frames. Read-only.
     pub fn has_lost_frames(disk: &dyn Disk) -> Result<bool, LogError> {
         replay::has_lost_frames(disk, Path::new(JOURNAL_DIR))
     }
 
-    /// Makes what these jobs are about durable. Blocking. `false`: not all was done, and the jobs have to be run; the
-    /// disk has no room for a journal, or it waits for a checkpoint, or too many segments do, or these are jobs for which
-    /// [`SyncJob::journal_bytes`] is `None`. After an error nothing is known of what is durable.
+    /// Makes the jobs' data durable through the journal. Blocking. Returns `false` if not
+    /// everything was journaled, and the caller must then run the jobs. That happens if the disk
+    /// has no space for a journal, the journal is waiting for a checkpoint, too many segments are
+    /// dirty, or [`SyncJob::journal_bytes`] is `None` for a job. After an error, durability is
+    /// unknown.
     pub fn write(&self, shard: usize, jobs: &[&SyncJob]) -> Result<bool, LogError> {
         let mut state = self.lock(shard);
         state.check_usable()?;
@@ -174,18 +177,18 @@ impl Journal {
             return Ok(false);
         }
         for (at, file) in files {
-            // The first handle stays: it is told of every failure since.
+            // Keep the first handle: it receives every write-back error since it was opened.
             state.dirty.entry(at).or_insert(file);
         }
         Ok(true)
     }
 
-    /// Before a partition's log is cut: what the journal holds of it is synced where it belongs, and never written
-    /// there again. The log's generation has grown before. Blocking.
+    /// Syncs a partition's journaled segments and excludes its frames from replay. Call this before
+    /// truncating the log, after incrementing its generation. Blocking.
     pub fn forget(&self, key: PartitionKey, shard: usize) -> Result<(), LogError> {
         let mut state = self.wait_for_checkpoint(shard);
         state.check_usable()?;
-        // What is not needed any more counts until a frame on the medium says so.
+        // Obsolete frames are still replayed until a durable frame records that they are obsolete.
         if state.written_live_from == state.next {
             return Ok(());
         }
@@ -199,14 +202,15 @@ impl Journal {
         if self.put(shard, &mut state, draft)? {
             return Ok(());
         }
-        // No room for a frame: then none is needed any more.
+        // No space for a frame: sync all segments, so that no frame is needed.
         let dirty = std::mem::take(&mut state.dirty);
         state.settle(sync_files(&dirty))?;
         self.empty(shard, &mut state)
     }
 
-    /// What is to be synced now so that frames go out of need, if it is time: the other block waits for that, there are
-    /// many files, or it has been `long` since. One at a time; `None` while one runs.
+    /// Starts a checkpoint if one is due: the other block is still needed, many files are dirty, or
+    /// the caller sets `long` because much time has passed. Returns `None` while another checkpoint
+    /// is running.
     pub fn begin_checkpoint(self: &Arc<Self>, shard: usize, long: bool) -> Option<Checkpoint> {
         let mut state = self.lock(shard);
         let due = long
@@ -225,7 +229,8 @@ impl Journal {
         })
     }
 
-    /// Clean stop of a shard: everything is synced where it belongs, marks too, and the journal is empty. Blocking.
+    /// Shuts a shard's journal down cleanly: syncs its segments and marks, and empties the journal.
+    /// Blocking.
     pub fn close(&self, shard: usize, marks: &MarkStore) -> Result<(), LogError> {
         let mut state = self.wait_for_checkpoint(shard);
         state.check_usable()?;
@@ -238,7 +243,8 @@ impl Journal {
         }
     }
 
-    /// All that is journaled is where it belongs: says so, durably.
+    /// Durably records that no frame is needed. All journaled data must already be synced in its
+    /// segments.
     fn empty(&self, shard: usize, state: &mut State) -> Result<(), LogError> {
         state.live_from = state.next;
         if self.make_room(shard, state, HEAD_BYTES as u64)? {
@@ -257,9 +263,11 @@ impl Journal {
         self.append(shard, state, draft)
     }
 
-    /// Goes to the other block if the frame does not fit; `false` if that one is still needed, or the disk is full.
+    /// Switches to the other block if the frame does not fit. Returns `false` if that block is
+    /// still needed or the disk is full.
     fn make_room(&self, shard: usize, state: &mut State, len: u64) -> Result<bool, LogError> {
-        // Behind the frames there is room for the one that frees the other block, and for the block's second head.
+        // Leave space after the frames for the frame that frees the other block, and for the second
+        // copy of the block header.
         let room = self
             .limits
             .block_bytes
@@ -281,7 +289,7 @@ impl Journal {
         self.prepare(shard, state)
     }
 
-    /// Makes both blocks when the first frame comes; `false` if there is no room for them.
+    /// Creates both blocks before the first frame. Returns `false` if there is no space for them.
     fn prepare(&self, shard: usize, state: &mut State) -> Result<bool, LogError> {
         if state.active.file.is_some() {
             return Ok(true);
@@ -293,7 +301,7 @@ impl Journal {
         if !matches!(made, Ok(true)) {
             for block in [&mut state.active, &mut state.other] {
                 block.file = None;
-                // Best effort: an empty journal does no harm.
+                // Best effort: an empty journal is harmless.
                 let _ = self.disk.remove_file(&block_path(shard, block.number));
             }
         }
@@ -302,13 +310,14 @@ impl Journal {
         made
     }
 
-    /// Whether the disk has room to spare, so that nothing is made in vain time and again.
+    /// Returns whether the disk has ample free space. This avoids repeated failing attempts to
+    /// create the blocks.
     fn has_room(&self) -> io::Result<bool> {
         let asked = 2 * self.limits.block_bytes;
         Ok(self.disk.space()?.free_bytes >= FREE_SHARE * asked)
     }
 
-    /// `false` if the disk is full.
+    /// Returns `false` if the disk is full.
     fn make_blocks(&self, shard: usize, state: &mut State) -> io::Result<bool> {
         let dir = Path::new(JOURNAL_DIR);
         let mut written = self.disk.create_dir_all(dir);
@@ -335,20 +344,21 @@ impl Journal {
         let file = self.disk.open(path, true)?;
         file.allocate(self.limits.block_bytes)?;
         let head = BlockHead { salt: self.salt }.encode();
-        // Twice, far apart, for without it no frame can be told.
+        // Write two copies far apart: no frame can be recognized without the header.
         file.write_at(&[&head], 0)?;
         file.write_at(&[&head], self.limits.block_bytes - HEAD_BYTES as u64)?;
         Ok(file)
     }
 
-    /// Writes a frame where there is room for it, and syncs. `false` if the disk is full.
+    /// Writes and syncs a frame, for which the active block must have space. Returns `false` if the
+    /// disk is full.
     fn append(&self, shard: usize, state: &mut State, draft: Draft) -> Result<bool, LogError> {
         let frame = draft.finish(self.salt, state.next, state.live_from);
         let path = block_path(shard, state.active.number);
         let file = state.active.file.as_ref().map(Arc::clone);
-        let file = file.expect("a block is made before it is written to");
+        let file = file.expect("a block is created before it is written to");
         if let Err(error) = file.write_at(&[&frame], state.position) {
-            // Nothing counts that was not synced; the next frame goes over it.
+            // The partial frame was never synced, and the next frame overwrites it.
             if is_full(&error) {
                 return Ok(false);
             }
@@ -401,14 +411,14 @@ impl State {
         }
     }
 
-    /// A sync that failed is never tried again.
+    /// Marks the journal as failed on an error: a failed sync is never retried.
     fn settle(&mut self, result: Result<(), LogError>) -> Result<(), LogError> {
         self.failed |= result.is_err();
         result
     }
 }
 
-/// Segments to be synced where they are, after which the frames written before are not needed any more.
+/// A set of segments to sync, after which all earlier frames are obsolete.
 #[must_use]
 pub struct Checkpoint {
     journal: Arc<Journal>,
@@ -419,20 +429,20 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// How many segments there are to sync.
+    /// Returns the number of segments to sync.
     pub fn segments(&self) -> usize {
         self.files.len()
     }
 
-    /// Syncs one of so many parts; parts may be synced side by side. Blocking.
+    /// Syncs part `part` of `parts`. Parts may be synced in parallel. Blocking.
     pub fn sync(&self, part: usize, parts: usize) -> Result<(), LogError> {
         let part = self.files.iter().skip(part).step_by(parts.max(1));
         let files = part.map(|(at, file)| (at, file));
         planted::unless(Bug::CheckpointUnsynced, || sync_files(files))
     }
 
-    /// All parts are synced: syncs the marks, and frees what has become free. Without this call the journal takes the
-    /// checkpoint for failed, and refuses all work from then on.
+    /// Syncs the marks and releases the obsolete frames. Call this after all parts are synced. If
+    /// the checkpoint is dropped without it, the journal fails and rejects all further work.
     pub fn finish(mut self, marks: &MarkStore) -> Result<(), LogError> {
         marks.sync(self.shard)?;
         self.has_succeeded = true;

@@ -1,9 +1,10 @@
 //! The storage engine: one [`Log`] per partition. Synchronous; no network, no clock, no randomness.
 //!
-//! A log is appended to by one owner, in turns that never sync: what is due is handed out as jobs ([`SyncJob`],
-//! [`EpochJob`], [`StartJob`]) to be run elsewhere. Readers take a [`LogView`] and wait for nobody. Files are described
-//! in `docs/format/log.md`, sync marks in `docs/format/marks.md`, the journal in `docs/format/journal.md`. Every byte goes
-//! through [`Disk`].
+//! A log has a single writer, whose steps never sync: work that needs a sync is returned as jobs
+//! ([`SyncJob`], [`EpochJob`], [`StartJob`]) to run on another thread. Readers take a [`LogView`]
+//! and never wait for the writer. The file formats are described in `docs/format/log.md`, sync
+//! marks in `docs/format/marks.md`, the journal in `docs/format/journal.md`. All I/O goes through
+//! [`Disk`].
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
 mod anew;

@@ -1,4 +1,4 @@
-//! The part of a log that is on this disk: where it starts, and how much of it stays once it is in the tier too.
+//! The local part of a log: its start offset, and local retention of data that is also in the tier.
 
 use crate::LogError;
 use crate::config::Now;
@@ -6,38 +6,44 @@ use crate::jobs::StartJob;
 use crate::log::Log;
 use headwater_record::Offset;
 
-/// What stays on this disk of what is in the tier. A bound that is `None` sends nothing away.
+/// Limits on the local copies of tiered data. A limit of `None` deletes nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LocalRetention {
-    /// Records appended longer ago may go, in milliseconds. With 0 all may, whatever the clock says.
+    /// Local copies older than this may be deleted. With 0, all may be deleted, regardless of the
+    /// clock.
     pub ms: Option<u64>,
-    /// Oldest segments may go while those that stay hold at least so many bytes, the active one included.
+    /// The oldest segments may be deleted as long as the remaining ones, including the active one,
+    /// hold at least this many bytes.
     pub bytes: Option<u64>,
 }
 
 impl Log {
-    /// Everything below is in sealed segments, or in none on this disk.
+    /// Returns the base offset of the active segment. All local data below it is in sealed
+    /// segments.
     pub fn sealed_end(&self) -> Offset {
         self.active().base_offset()
     }
 
-    /// First offset on this disk. What lies between the log start and it is in the tier.
+    /// Returns the first offset on this disk. Records between the log start and this offset are in
+    /// the tier.
     pub fn local_start(&self) -> Offset {
         self.local_start
     }
 
-    /// Where copies of this log begin: with the segment that holds the local start, for batches are copied whole.
+    /// Returns the offset at which replication of this log starts: the base of the segment that
+    /// holds the local start, because batches are copied whole.
     pub fn copy_start(&self) -> Offset {
         self.kept_from()
     }
 
-    /// The log start that outlives a crash; what is below it never comes back.
+    /// Returns the log start that survives a crash. Records below it never reappear.
     pub fn durable_log_start(&self) -> Offset {
         self.shared.durable().log
     }
 
-    /// The local start that local retention would set now: a segment's end, at most `tiered_end`, never beyond the
-    /// active segment's beginning. `None` if there is nothing to take. Pure.
+    /// Returns the local start that local retention would set now: the end of a segment, at most
+    /// `tiered_end` and at most the active segment's base. Returns `None` if there is nothing to
+    /// delete. Pure.
     pub fn local_plan(&self, now: Now, tiered_end: Offset, keep: LocalRetention) -> Option<Offset> {
         self.front_to_go(tiered_end, |segment, left_bytes| {
             keep.ms == Some(0)
@@ -46,24 +52,25 @@ impl Log {
         })
     }
 
-    /// Moves the local start (never back, never beyond the active segment's beginning: as far as it may go); the log
-    /// start stays. The caller vouches that everything below `to` is in the tier. Durable when the returned job has run.
-    /// Whole segments below are unlinked by `reclaim`, after that.
+    /// Advances the local start towards `to`, at most to the active segment's base. The log start
+    /// is unchanged. The caller guarantees that everything below `to` is in the tier. Durable once
+    /// the returned job has run; `reclaim` then unlinks the segments entirely below it.
     pub fn drop_local(&mut self, to: Offset) -> Result<StartJob, LogError> {
         self.check_usable()?;
         let to = to.min(self.active().base_offset());
         if to > self.local_start {
             self.forget_state();
             self.local_start = to;
-            // A damaged copy that goes is no loss: the tier has a sound one.
+            // Dropping a damaged copy loses nothing: the tier has an intact one.
             self.shared.clip_damage(to, self.end);
         }
         Ok(self.start_job())
     }
 
-    /// Moves the log start back, which nothing else does: after a recovery that reported
-    /// [`start_lost`](crate::RecoveryReport::start_lost) and took the local start for it, if the tier holds more. To
-    /// be called before an epoch begins. The local start stays. Durable when the returned job has run. Out of range below a log start that is durable.
+    /// Moves the log start back; no other operation does. Used when recovery reported
+    /// [`start_lost`](crate::RecoveryReport::start_lost) and fell back to the local start, but the
+    /// tier holds older records. Call it before an epoch starts. The local start is unchanged.
+    /// Durable once the returned job has run. Fails with `OutOfRange` below the durable log start.
     pub fn restore_start(&mut self, to: Offset) -> Result<StartJob, LogError> {
         self.check_usable()?;
         let durable_start = self.shared.durable().log;

@@ -34,8 +34,8 @@ pub struct Log {
     pub(crate) key: PartitionKey,
     pub(crate) config: LogConfig,
     pub(crate) shared: Arc<Shared>,
-    /// In order of base offset, never empty; the last one is active. Those wholly below the local start wait for
-    /// [`Log::reclaim`].
+    /// Sorted by base offset and never empty; the last one is active. Segments entirely below the
+    /// local start wait for [`Log::reclaim`].
     pub(crate) segments: Arc<Vec<Arc<Segment>>>,
     pub(crate) log_start: Offset,
     /// Never below `log_start`; everything between the two is in the tier.
@@ -43,75 +43,72 @@ pub struct Log {
     pub(crate) synced_end: Offset,
     pub(crate) end: Offset,
     pub(crate) epochs: Arc<Epochs>,
-    /// Grows with every change of `epochs`.
+    /// Incremented on every change of `epochs`.
     pub(crate) epochs_version: u64,
-    /// The epoch that may append.
+    /// The epoch under which appends are allowed.
     pub(crate) begun: Option<LeaderEpoch>,
     pub(crate) producers: Producers,
     pub(crate) append_times: AppendTimes,
-    /// Segments with bytes at or above `synced_end`, with their handles: a handle that closed could take the error of
-    /// a failed write-back with it.
+    /// Segments with bytes at or above `synced_end`. Their files stay open because closing a handle
+    /// could lose a write-back error.
     pub(crate) unsynced: Vec<(Arc<Segment>, Arc<dyn DiskFile>)>,
-    /// The directory entry of the segment with this base is not durable yet.
+    /// Base offset of a segment whose directory entry is not yet durable.
     pub(crate) unsynced_entry: Option<Offset>,
-    /// Base of the segment that holds `synced_end`, and its position there.
+    /// Base offset of the segment that holds `synced_end`, and the byte position in it.
     pub(crate) synced_at: (Offset, u64),
-    /// The sync jobs taken and not reported.
+    /// Sync jobs in flight: handed out, but not yet reported as complete.
     pub(crate) sync_jobs: VecDeque<TakenSync>,
     /// Monotonic time of the active segment's first append.
     pub(crate) active_since_ms: Option<u64>,
-    /// The `state` file still says what is.
+    /// Whether the `state` file is still accurate.
     pub(crate) unchanged: bool,
     pub(crate) failed: bool,
 }
 
-/// A sync job that somebody runs.
+/// A sync job in flight.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TakenSync {
     pub(crate) end: Offset,
-    /// Where the end is, as [`Log::synced_at`].
+    /// Location of `end`, in the form of [`Log::synced_at`].
     pub(crate) at: (Offset, u64),
-    /// What it syncs was cut since.
+    /// Whether the log was truncated after the job was created.
     pub(crate) is_cut: bool,
 }
 
 impl Log {
-    /// Where a partition lives: `topics/<uuid>/<index>`.
+    /// Returns a partition's directory: `topics/<uuid>/<index>`.
     pub fn dir(key: PartitionKey) -> PathBuf {
         files::partition_dir(key)
     }
 
-    /// The partition.
     pub fn key(&self) -> PartitionKey {
         self.key
     }
 
-    /// The settings in force.
     pub fn config(&self) -> &LogConfig {
         &self.config
     }
 
-    /// Changes the settings from now on.
     pub fn set_config(&mut self, config: LogConfig) {
         self.config = config;
     }
 
-    /// First offset that may be read, from this disk or from the tier.
+    /// Returns the first readable offset, on this disk or in the tier.
     pub fn log_start(&self) -> Offset {
         self.log_start
     }
 
-    /// Offset of the next record.
+    /// Returns the log end offset: the offset of the next record.
     pub fn end(&self) -> Offset {
         self.end
     }
 
-    /// Everything below is durable.
+    /// Returns the offset below which all records are durable.
     pub fn synced_end(&self) -> Offset {
         self.synced_end
     }
 
-    /// Bytes of all segments on disk, those that wait to be reclaimed included.
+    /// Returns the size of all local segments, including those waiting to be reclaimed.
     pub fn size_bytes(&self) -> u64 {
         self.segments
             .iter()
@@ -119,12 +116,12 @@ impl Log {
             .sum()
     }
 
-    /// Segments on disk, those that wait to be reclaimed included.
+    /// Returns the number of local segments, including those waiting to be reclaimed.
     pub fn segment_count(&self) -> usize {
         self.segments.len()
     }
 
-    /// Ranges known to be unreadable, found when the log was opened or read since.
+    /// Returns the ranges known to be unreadable, found by recovery or by later reads.
     pub fn damaged(&self) -> Vec<Range<Offset>> {
         self.shared.damaged()
     }
@@ -134,32 +131,35 @@ impl Log {
         self.epochs.last()
     }
 
-    /// The offset at which the first epoch in the epochs file began.
+    /// Returns the start offset of the first epoch in the epochs file.
     pub fn epochs_start(&self) -> Option<Offset> {
         self.epochs.start()
     }
 
-    /// Whether this epoch has begun, so that batches may be appended under it.
+    /// Returns whether `epoch` has started, so that batches may be appended under it.
     pub fn may_append(&self, epoch: LeaderEpoch) -> bool {
         self.begun == Some(epoch)
     }
 
-    /// Where an epoch ended: (largest epoch <= asked, its end), for divergence checks (KIP-101/279).
+    /// Returns the largest epoch at or below `epoch` and its end offset, for divergence checks
+    /// (KIP-101/279).
     pub fn epoch_end(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         self.epochs.end_of(epoch, self.end)
     }
 
-    /// Must be called, its job run off the turn and `epoch_begun` called, before the first append under a new epoch.
-    /// Nothing may be appended in between. Panics if `epoch` is below the last one.
+    /// Starts a leader epoch. Before the first append under it, the caller must run the job outside
+    /// the step and call `epoch_begun`. Nothing may be appended in between. Panics if `epoch` is
+    /// below the last one.
     pub fn begin_epoch(&mut self, epoch: LeaderEpoch) -> EpochJob {
         self.begun = None;
         let mut file = None;
         if self.epochs.last() != Some(epoch) {
             let epochs = Arc::make_mut(&mut self.epochs);
             epochs.begin(epoch, self.end);
-            // Not the log start alone: the batches before it in the first segment are read on the way to it. And not that
-            // segment alone: replicas ask about epochs whose records are in the tier. Nor the last record's, though all
-            // are deleted: that epoch tells where two logs part.
+            // Keep the epochs from the lowest of three offsets. The first segment's base: reads
+            // scan its batches before the log start. The log start: replicas query epochs whose
+            // records are in the tier. The last record, even if deleted: its epoch locates where
+            // two logs diverge.
             let first = self.segments.first().expect("a log has a segment");
             let last = Offset::new(self.end.get().saturating_sub(1));
             epochs.forget_below(first.base_offset().min(self.log_start).min(last));
@@ -177,20 +177,20 @@ impl Log {
         }
     }
 
-    /// The epoch's job has run: the epoch may append.
+    /// Allows appends under `epoch`. Call this after its job has run.
     pub fn epoch_begun(&mut self, epoch: LeaderEpoch) {
-        assert_eq!(self.epochs.last(), Some(epoch), "another epoch began since");
+        assert_eq!(self.epochs.last(), Some(epoch), "another epoch has started in the meantime");
         self.begun = Some(epoch);
     }
 
-    /// Producer state: classification of a batch before it is appended (pure).
+    /// Checks a batch against the producer state before it is appended. Pure.
     pub fn check_producer(&self, batch: &Batch, now: Now) -> ProducerCheck {
         let header = batch.header();
         self.producers
             .check(header, self.config.producers_max, now.wall_ms)
     }
 
-    /// The producers that this log knows, in no particular order.
+    /// Returns the producers known to this log, in no particular order.
     pub fn active_producers(&self) -> Vec<ActiveProducer> {
         self.producers.active()
     }
@@ -200,9 +200,10 @@ impl Log {
         self.producers.expire(self.end, now.monotonic_ms);
     }
 
-    /// Writes one batch at the end, stamped; rolls first if due. Never syncs. Panics (broken invariant) unless
-    /// `leader_epoch` was begun. After an I/O error the log refuses every further append, except when the disk was
-    /// full: then nothing has changed and the append may be tried again.
+    /// Stamps a batch with its offset and epoch and appends it, rolling the segment first if due.
+    /// Never syncs. Panics unless `leader_epoch` has started. After an I/O error the log rejects
+    /// all further appends, unless the disk was full: then nothing has changed and the append can
+    /// be retried.
     pub fn append(
         &mut self,
         batch: &Batch,
@@ -213,7 +214,7 @@ impl Log {
         assert_eq!(
             self.begun,
             Some(leader_epoch),
-            "append under an epoch not begun"
+            "append under an epoch that has not started"
         );
         let header = BatchHeader {
             base_offset: self.end,
@@ -253,7 +254,8 @@ impl Log {
         })
     }
 
-    /// Everything not yet synced; run it off the turn, then call `synced(job.end)`. `None` if all is synced.
+    /// Returns a job that syncs all unsynced data, or `None` if there is none. Run it outside the
+    /// step, then call `synced(job.end)`.
     pub fn sync_job(&mut self) -> Option<SyncJob> {
         if self.synced_end == self.end {
             return None;
@@ -279,7 +281,7 @@ impl Log {
         })
     }
 
-    /// What is not synced, if all of it is in the active segment.
+    /// Returns the unsynced byte range, if all of it is in the active segment.
     fn unsynced_run(&self) -> Option<Run> {
         let [(segment, file)] = self.unsynced.as_slice() else {
             return None;
@@ -300,11 +302,11 @@ impl Log {
         })
     }
 
-    /// The job with this end has run. Jobs are reported in the order in which they were taken; one whose bytes were cut
-    /// meanwhile counts for nothing.
+    /// Reports that the job for `end` has run. Jobs must be reported in creation order. A job whose
+    /// bytes were truncated in the meantime is ignored.
     pub fn synced(&mut self, end: Offset) {
         let reported = self.sync_jobs.iter().position(|taken| taken.end == end);
-        let reported = reported.expect("a sync is reported once, for a job that was taken");
+        let reported = reported.expect("each sync job is reported exactly once");
         let at = self.sync_jobs.get(reported).map(|taken| taken.at);
         if self.sync_jobs.drain(..=reported).any(|taken| taken.is_cut) {
             return;
@@ -316,7 +318,7 @@ impl Log {
         );
         if end > self.synced_end {
             self.synced_end = end;
-            self.synced_at = at.expect("it was found there");
+            self.synced_at = at.expect("the job was just found in the queue");
         }
         self.unsynced
             .retain(|(segment, _)| segment.end_offset() > end);
@@ -336,13 +338,13 @@ impl Log {
         }
     }
 
-    /// Before the first change: what the `state` file says is about to be untrue. That a broker did not stop cleanly
-    /// protects from it as well, so the removal need not be durable.
+    /// Removes the `state` file before the first change makes it stale. The removal need not be
+    /// durable: the file is ignored after an unclean shutdown.
     pub(crate) fn forget_state(&mut self) {
         if std::mem::take(&mut self.unchanged) {
             let removed = files::remove(&*self.env.disk, &files::named(self.key, STATE));
             if let Err(error) = removed {
-                tracing::warn!(%error, "state file not removed");
+                tracing::warn!(%error, "cannot remove the state file");
             }
         }
     }
@@ -354,12 +356,13 @@ impl Log {
         }
     }
 
-    /// Those above the partition's own, which a job that replaces a file in it syncs anyway.
+    /// Returns the unsynced ancestors of the partition's directory. A job that replaces a file
+    /// syncs the directory itself anyway.
     pub(crate) fn unsynced_dirs_above(&self) -> Vec<PathBuf> {
         self.unsynced_dirs().into_iter().skip(1).collect()
     }
 
-    /// The active segment and its handle, which is held until its bytes are synced.
+    /// Returns the active segment and its file, which stays open until its bytes are synced.
     fn writer(&mut self) -> Result<(Arc<Segment>, Arc<dyn DiskFile>), LogError> {
         let active = Arc::clone(self.active());
         if let Some((segment, file)) = self.unsynced.last()
@@ -375,7 +378,8 @@ impl Log {
         Ok((active, file))
     }
 
-    /// Cuts back what a failed write may have left. Only a full disk leaves the handle trustworthy.
+    /// Truncates any partial data of a failed write. The log stays usable only if the cause was a
+    /// full disk.
     fn write_failed(
         &mut self,
         segment: &Segment,
@@ -397,7 +401,7 @@ impl Log {
         append_time_ms
     }
 
-    /// Best effort: a mark that is lost only makes retention later.
+    /// Best effort: a lost marker only delays retention.
     pub(crate) fn write_append_mark(&self, write: MarkWrite) {
         let path = files::named(self.key, APPEND_TIMES);
         let disk = &*self.env.disk;
@@ -409,7 +413,7 @@ impl Log {
             MarkWrite::Replace(bytes) => files::replace(disk, &path, &bytes, false),
         };
         if let Err(error) = written {
-            tracing::warn!(%error, "append-time mark not written; retention will be later");
+            tracing::warn!(%error, "cannot write an append time marker; retention may be delayed");
         }
     }
 }

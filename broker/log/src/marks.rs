@@ -21,65 +21,69 @@ use uuid::Uuid;
 /// Directory of the mark files.
 const MARKS_DIR: &str = "marks";
 
-/// Is there from the start that found the directory gone to the next `settle`.
+/// Marker file that exists from a startup that finds the marks directory missing until the next
+/// `settle`.
 const LOST_FILE: &str = "marks.lost";
 
 fn shard_path(shard: usize) -> PathBuf {
     Path::new(MARKS_DIR).join(format!("shard-{shard}"))
 }
 
-/// What the mark files say of a partition when its log is opened.
+/// The state of a partition's sync mark when its log is opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MarkState {
     /// No mark was ever synced.
     Absent,
     /// The newest readable mark.
     Valid {
-        /// Everything below it was on the medium.
+        /// All records below this offset were durable.
         synced_end: Offset,
     },
-    /// There is none, and there are slots that no longer decode, one of which may have been this partition's: the whole
-    /// recovered log counts as below the mark.
+    /// There is no mark, but some slots are unreadable and one may have been this partition's. The
+    /// whole recovered log is treated as below the mark.
     Lost,
 }
 
-/// A persisted high watermark. It lags behind the real one, and is zero in marks of feature level 6 and below.
+/// A persisted high watermark. It lags behind the real one, and is zero in marks written at feature
+/// level 6 and below.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CommitMark {
-    /// All records below were committed.
+    /// All records below this offset were committed.
     pub end: Offset,
-    /// The leader epoch in which that held. A loss that is recorded for a later epoch invalidates the mark.
+    /// The leader epoch in which the mark was valid. A loss recorded for a later epoch invalidates
+    /// it.
     pub epoch: LeaderEpoch,
 }
 
 /// Sync marks: `marks/shard-<n>`, two checksummed slots per partition.
 ///
-/// Thread safe; the lock of a shard is held while marks are written, never while they are synced. A mark is on the
-/// medium after `sync`, and until then the one synced before it still is. After a failed sync every call that would
-/// write fails.
+/// Thread-safe. A shard's lock is held while marks are written, but never while they are synced. A
+/// mark is durable after `sync`; until then, the previously synced mark stays intact. After a
+/// failed sync, all writes fail.
 ///
-/// Whoever lowers a mark sees to it that no `write` of an older, higher end of that partition comes after.
+/// A caller that lowers a mark must ensure that no `write` of an older, higher offset for that
+/// partition follows.
 pub struct MarkStore {
     disk: Arc<dyn Disk>,
     /// One file per shard.
     shards: Vec<Mutex<Shard>>,
     /// Generation of the last mark written.
     generation: AtomicU64,
-    /// What could not be read at open, until `settle`.
+    /// Damage found at open, kept until `settle`.
     unreadable: Mutex<Unreadable>,
     failed: AtomicBool,
 }
 
-/// Pairs of slots in which no slot decodes though one was written.
+/// Damage in the mark files, such as slot pairs that were written but have no readable slot.
 #[derive(Default)]
 struct Unreadable {
-    /// (shard, pair) in files that are in use.
+    /// Unreadable (shard, pair) in the files in use.
     pairs: Vec<(usize, u64)>,
-    /// Shards whose file was cut: its length is not one that we write.
+    /// Shards whose file was truncated: its length is not a valid one.
     cut: Vec<usize>,
-    /// Files of shards that there no longer are, kept only because they hold such pairs.
+    /// Files of shards that no longer exist, kept only because they are damaged.
     retired_files: Vec<PathBuf>,
-    /// There are topics, but the directory of marks was gone.
+    /// Topics exist, but the marks directory was missing.
     is_missing: bool,
 }
 
@@ -93,19 +97,19 @@ impl Unreadable {
 }
 
 impl MarkStore {
-    /// Shard of a partition: a hash that is the same on every broker and in every version.
+    /// Returns a partition's shard, by a hash that is stable across brokers and releases.
     pub fn shard_of(&self, key: PartitionKey) -> usize {
         shard_of(key, self.shards.len())
     }
 
-    /// Whether the whole directory of marks was gone although there are topics. True until `settle`.
+    /// Returns whether the marks directory was missing although topics exist. Stays true until
+    /// `settle`.
     pub fn is_missing(&self) -> bool {
         self.lock_unreadable().is_missing
     }
 
-    /// What the files say of the partition.
     pub fn get(&self, key: PartitionKey) -> MarkState {
-        // Neither lock is taken under the other: `settle` takes them in the opposite order.
+        // Do not nest these locks: `settle` takes them in the opposite order.
         let synced_end = self.lock(self.shard_of(key)).get(key);
         let any_unreadable = !self.lock_unreadable().is_empty();
         match synced_end {
@@ -115,9 +119,9 @@ impl MarkStore {
         }
     }
 
-    /// Writes (not syncs) new ends of a shard's partitions; rides the next `sync`. Those that a full disk has no room for
-    /// are an error once, and written by a later call, whatever that is about: until then their marks are behind, as after
-    /// a crash right before they were written.
+    /// Writes new synced end offsets for a shard's partitions; they are durable after the next
+    /// `sync`. A write that hits a full disk is reported once and retried by any later call. Until
+    /// then that mark lags, as after a crash just before the write.
     pub fn write(&self, shard: usize, ends: &[(PartitionKey, Offset)]) -> Result<(), LogError> {
         self.check_usable()?;
         let mut files = self.lock(shard);
@@ -128,7 +132,7 @@ impl MarkStore {
             assert_eq!(
                 self.shard_of(key),
                 shard,
-                "a partition's mark stands in its own shard"
+                "a partition's mark belongs to its own shard"
             );
             if files.get(key) == Some(synced_end) {
                 continue;
@@ -183,8 +187,8 @@ impl MarkStore {
         self.lock(shard).is_dirty()
     }
 
-    /// Lowers a mark (or sets the first one), durable when this returns: before the log is cut. Both slots are written,
-    /// so that later damage to one never brings the higher end back. Blocking.
+    /// Durably lowers a mark, or sets the first one. Call this before truncating the log. Writes
+    /// both slots, so that later damage to one cannot bring back the higher offset. Blocking.
     pub fn lower(&self, key: PartitionKey, end: Offset) -> Result<(), LogError> {
         let shard = self.shard_of(key);
         let mut committed = self.committed(key);
@@ -198,14 +202,15 @@ impl MarkStore {
         Ok(())
     }
 
-    /// Forgets a partition that is no longer kept here; rides the next `sync`, after which its slots are used again.
+    /// Removes the mark of a partition that is no longer stored here. Durable after the next
+    /// `sync`, which also frees its slots for reuse.
     pub fn remove(&self, key: PartitionKey) -> Result<(), LogError> {
         self.check_usable()?;
         let shard = self.shard_of(key);
         self.lock(shard).remove(key).map_err(failed("write", shard))
     }
 
-    /// Forgets all partitions of a topic, durable when this returns. Blocking.
+    /// Durably removes the marks of all partitions of a topic. Blocking.
     pub fn remove_topic(&self, topic: Uuid) -> Result<(), LogError> {
         for shard in 0..self.shards.len() {
             let keys = self.lock(shard).keys_of_topic(topic);

@@ -1,111 +1,112 @@
-//! Bugs to choose at run time, for the simulator to prove that it would find them (feature `planted`).
+//! Bugs that can be enabled at run time, to prove that the simulator finds them (feature
+//! `planted`).
 //!
-//! A bug has one call, where it would be made: it puts another value in the place of the right one ([`instead`]), or
-//! leaves a step out ([`unless`]). Without the feature, and with it as long as nobody plants the bug, such a call does
-//! nothing.
+//! Each bug has one call site, where it either substitutes a wrong value ([`instead`]) or skips a
+//! step ([`unless`]). These calls have no effect without the feature, or while the bug is not
+//! planted.
 
-/// A bug that somebody could make.
+/// A plausible bug that the simulator must detect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
-    /// Local copies go as soon as their segment could be uploaded.
+    /// Local copies are deleted as soon as their segment is eligible for upload.
     DropBeforeHead,
     /// An uploaded object is not read back.
     SkipVerify,
     /// A manifest or page is not read back.
     SkipVerifyManifest,
-    /// The metadata does not look at the leader epoch of a head.
+    /// The metadata does not check a head's leader epoch.
     HeadOfAnyEpoch,
-    /// The metadata does not look at the parent of a head, nor at its number.
+    /// The metadata does not check a head's parent or number.
     HeadOfAnyParent,
-    /// An upload that failed is tried again under its key.
+    /// A failed upload is retried under the same key.
     ReuseUpload,
-    /// What a listing has is deleted, whatever the manifests name.
+    /// Garbage collection deletes listed objects even if a manifest references them.
     SweepByListing,
-    /// What the head replaced lately named may be deleted.
+    /// Garbage collection may delete objects that a recently replaced head references.
     SweepForgetsReplaced,
-    /// What is being uploaded may be deleted.
+    /// Garbage collection may delete objects that are being uploaded.
     SweepForgetsUploads,
-    /// A sweep takes the pages of a manifest under way.
+    /// Garbage collection deletes the pages of a manifest that is being written.
     SweepForgetsPages,
-    /// What is young may be deleted.
+    /// Garbage collection ignores the grace period of new objects.
     SweepForgetsGrace,
-    /// A new leader deletes at once.
+    /// A new leader starts deleting immediately.
     SweepAtOnce,
-    /// A sweep that was held up goes on as planned.
+    /// A delayed garbage collection continues with its stale plan.
     SweepHeldUp,
-    /// Whether another process has taken the objects over is not looked for.
+    /// A takeover of the objects by another process is not checked for.
     OwnerIgnored,
-    /// A process takes the objects over from one that was started behind it.
+    /// A process takes over the objects from one that was started after it.
     OwnerOfAnyEpoch,
-    /// A process goes on beside an owner that its cluster's metadata do not know.
+    /// A process continues alongside an owner that its cluster's metadata does not know.
     OwnerOfAnyHistory,
-    /// A broker takes what it has heard of the metadata for what is so now.
+    /// A broker treats its possibly stale metadata as current.
     LeaseIgnored,
-    /// A manifest whose number is taken counts as written.
+    /// A manifest whose number is already taken is treated as written.
     ManifestTaken,
-    /// Two pages of one manifest have one key.
+    /// Two pages of one manifest have the same key.
     PageTwice,
-    /// Only what is above the log start is read for an upload.
+    /// An upload reads only the data above the log start.
     UploadFromStart,
-    /// An index of other batches counts if the segment is as long.
+    /// A stale index is trusted if the segment has the same length.
     TrustOldIndex,
-    /// Uploads are named in any order.
+    /// Uploads are added to a manifest in any order.
     ManifestGap,
-    /// After a refusal the segments behind a gap are uploaded on.
+    /// After a rejection, uploads continue with the segments after a gap.
     RefusedLeavesGap,
-    /// What is local and in the tier counts twice for retention.
+    /// Retention counts data twice if it is both local and in the tier.
     RetainCountsTwice,
-    /// A page of which a part has gone counts whole.
+    /// Retention counts a partly deleted page in full.
     RetainCountsGone,
-    /// Bytes that two objects hold count twice.
+    /// Retention counts bytes twice if two objects overlap.
     RetainCountsOverlap,
-    /// Batches out of the tier are not verified.
+    /// Batches read from the tier are not verified.
     ReadSkipsCrc,
-    /// What is not synced yet is uploaded.
+    /// Unsynced data is uploaded.
     UploadUnsynced,
-    /// A log start that may still be lost counts for the tier.
+    /// The tier acts on a log start that is not yet durable.
     StartNotDurable,
-    /// The cluster's fence is not looked for.
+    /// The cluster's fence is not checked.
     FenceIgnored,
-    /// A frame of the journal counts before it is synced.
+    /// A journal frame is treated as durable before it is synced.
     FrameUnsynced,
     /// A checkpoint frees frames whose segments it has not synced.
     CheckpointUnsynced,
     /// The high watermark does not wait for followers.
     HighWatermarkAhead,
-    /// A follower keeps what its leader has other records for.
+    /// A follower keeps records that diverge from its leader's.
     DivergenceIgnored,
-    /// A follower is asked into the in-sync set before it has all that is committed.
+    /// A follower is proposed for the ISR before it has all committed records.
     JoinsBehind,
-    /// A leader whose lease has expired acknowledges as before.
+    /// A leader keeps acknowledging after its lease has expired.
     SessionIgnored,
-    /// A new leader shows a high watermark that is behind what readers have seen.
+    /// A new leader publishes a high watermark below offsets that readers have already seen.
     ServesAtOnce,
     /// An unknown producer resumes with a batch whose predecessor is not stored.
     ResumesBehind,
-    /// Votes in the quorum are not on the disk.
+    /// Quorum votes are not persisted.
     VoteUnwritten,
-    /// Answers about groups do not wait for their records to be committed.
+    /// Group responses do not wait for their records to be committed.
     GroupAnswerUncommitted,
-    /// A member's earlier connections may speak for it.
+    /// Requests on a member's superseded connections are accepted.
     GroupAnyConnection,
-    /// A member gets a partition that another one has not given up.
+    /// A member is assigned a partition that another member has not released.
     GroupGrantUnreleased,
-    /// Every sign of life gives up what a member was asked for.
+    /// Any heartbeat is treated as releasing the partitions being revoked from a member.
     GroupReleaseUnconfirmed,
-    /// Members commit whatever they like.
+    /// Offset commits of members are not validated.
     GroupCommitUnchecked,
-    /// A partition that was added later begins like any other.
+    /// A partition that was added later gets the same start position as any other.
     GroupAddedIsNowhere,
-    /// The log start of a groups partition moves before all groups are written again.
+    /// The log start of a groups partition advances before all groups are rewritten.
     GroupStartEarly,
-    /// Offsets are not written again.
+    /// Committed offsets are omitted from the rewrite.
     GroupRewriteForgets,
-    /// Who falls silent around a restart of the coordinator is not missed.
+    /// A member that goes silent around a coordinator restart never times out.
     GroupTimersForgotten,
-    /// Whoever was a member of a classic group commits on.
+    /// A former member of a classic group can still commit.
     ClassicCommitUnchecked,
-    /// The number of a classic group's generation is not written before its members hear it.
+    /// A classic group's generation is sent to its members before it is persisted.
     ClassicGenerationUnwritten,
 }
 
@@ -118,12 +119,12 @@ mod choice {
         static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
     }
 
-    /// Plants a bug in what runs on this thread, or takes it out.
+    /// Plants a bug for the current thread, or removes it with `None`.
     pub fn plant(bug: Option<Bug>) {
         PLANTED.set(bug);
     }
 
-    /// `right`, or `wrong` if this bug is planted.
+    /// Returns `right`, or `wrong` if this bug is planted.
     pub fn instead<T>(bug: Bug, right: T, wrong: T) -> T {
         if PLANTED.get() == Some(bug) {
             wrong
@@ -132,7 +133,7 @@ mod choice {
         }
     }
 
-    /// Takes a step, or leaves it out if this bug is planted.
+    /// Runs `step`, unless this bug is planted.
     pub fn unless<E>(bug: Bug, step: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
         if PLANTED.get() == Some(bug) {
             Ok(())
@@ -145,14 +146,14 @@ mod choice {
 #[cfg(feature = "planted")]
 pub use choice::{instead, plant, unless};
 
-/// `right`: no bug is ever planted.
+/// Returns `right`: bugs cannot be planted without the feature.
 #[cfg(not(feature = "planted"))]
 #[inline(always)]
 pub fn instead<T>(_: Bug, right: T, _: T) -> T {
     right
 }
 
-/// Takes a step: no bug is ever planted.
+/// Runs `step`: bugs cannot be planted without the feature.
 #[cfg(not(feature = "planted"))]
 #[inline(always)]
 pub fn unless<E>(_: Bug, step: impl FnOnce() -> Result<(), E>) -> Result<(), E> {

@@ -1,4 +1,4 @@
-//! Producer state: what tells a retry from a new batch. Derived from batches only.
+//! Producer state, which distinguishes a retry from a new batch. Derived only from batches.
 
 use crate::append_times::Appended;
 use crate::files::Fields;
@@ -11,52 +11,55 @@ use std::collections::{BTreeSet, HashMap, VecDeque};
 
 const MAGIC: [u8; 4] = *b"HWPR";
 
-/// Behind an id in place of an epoch and batches: it has expired, and perhaps others below it.
+/// Follows a producer id in place of its epoch and batches, and marks it as the highest expired id.
 const EXPIRED: [u8; 3] = [0; 3];
 
-/// What a batch is to the producer state, decided before it is appended.
+/// The result of checking a batch against the producer state before it is appended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProducerCheck {
-    /// No identity, or the next in sequence, or the first of a new producer (sequence 0) or epoch.
+    /// The batch has no producer id, is next in sequence, or is the first (sequence 0) of a new
+    /// producer or epoch.
     Fresh,
-    /// Same sequence range and same CRC as one of the last 16: this is where it was appended.
+    /// The sequence range and CRC match one of the last 16 batches. Holds the result of the
+    /// original append.
     Duplicate(Appended),
-    /// The same sequence with other bytes.
+    /// The sequence matches a stored batch, but the contents differ.
     SequenceReused {
         /// First sequence of the batch.
         base_sequence: i32,
-        /// Where the batch with this sequence is, if it has as many records.
+        /// The stored batch with this sequence, if it has the same record count.
         stored: Option<Appended>,
     },
     /// Neither the next sequence nor one of the last 16 batches.
     OutOfOrder {
-        /// The next sequence.
         expected: i32,
         /// First sequence of the batch.
         got: i32,
     },
-    /// A newer epoch of the same producer has written.
+    /// The same producer has already written with a newer epoch.
     Fenced {
-        /// That epoch.
         current_epoch: i16,
     },
-    /// Non-zero sequence of a producer that this partition does not know.
+    /// The producer is unknown to this partition, and the sequence is not 0.
     Unknown {
-        /// It may have known it: producers with that id or a later one have expired here.
+        /// Whether its state may have expired: a producer with this or a higher id has expired
+        /// here.
         may_have_expired: bool,
-        /// It could be added without evicting a producer that was active recently.
+        /// Whether it could be added without evicting a recently active producer.
         has_room: bool,
     },
-    /// A new producer, and none of those known has been idle long enough to give way.
+    /// The producer is new, the limit is reached, and no known producer has been idle long enough
+    /// to evict.
     TooManyProducers {
-        /// How many a partition knows.
+        /// Maximum number of producers per partition.
         max: usize,
     },
 }
 
-/// The producer state behind further batches: what stands at the end of a segment that came without a snapshot, or was
-/// not sealed yet. Takes and gives the bytes of a `.producers` file; a snapshot that does not verify counts as none. Headers
-/// say not when they were appended, so theirs count as appended no later than the newest of the snapshot.
+/// Applies batch headers to a producer snapshot, to get the state at the end of a segment that has
+/// no snapshot or was not yet sealed. Input and output are the bytes of a `.producers` file; a
+/// snapshot that fails verification is treated as empty. Headers have no append time, so they get
+/// the newest time in the snapshot.
 pub fn producers_after(
     snapshot: Option<&[u8]>,
     headers: impl Iterator<Item = BatchHeader>,
@@ -73,9 +76,7 @@ pub fn producers_after(
 /// A producer and its last batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ActiveProducer {
-    /// The producer id.
     pub id: i64,
-    /// The producer epoch.
     pub epoch: i16,
     /// The sequence of its last record.
     pub last_sequence: i32,
@@ -83,26 +84,29 @@ pub struct ActiveProducer {
     pub append_time_ms: i64,
 }
 
-/// The highest producer id in the bytes of a `.producers` file; `None` if there is none, or they do not verify.
+/// Returns the highest producer id in the bytes of a `.producers` file, or `None` if there is none
+/// or verification fails.
 pub fn highest_producer_id(snapshot: &[u8]) -> Option<i64> {
     let producers = Producers::decode(snapshot)?;
     let known = producers.by_id.keys().max().copied();
     known.max(producers.expired_id_max)
 }
 
-/// State of all producers of a partition. Eviction goes by offset, so replicas and recovery evict the same producers.
+/// State of all producers of a partition. Eviction is ordered by offset, so replicas and recovery
+/// evict the same producers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Producers {
     by_id: HashMap<i64, Producer>,
-    /// Offset of the newest batch and id of each producer.
+    /// The offset of each producer's newest batch, with its id.
     by_recency: BTreeSet<(Offset, i64)>,
     /// The highest id that has expired.
     expired_id_max: Option<i64>,
-    /// Batches other than the newest of each producer.
+    /// Number of remembered batches other than each producer's newest.
     history: usize,
     /// Producers whose newest batch is below this offset have no history.
     trimmed_below: Offset,
-    /// The log end at a time of the monotonic clock. Producers below it have been idle since.
+    /// A log end offset and the monotonic time when it was sampled. Producers whose newest batch is
+    /// below it have been idle since then.
     idle_mark: Option<(Offset, u64)>,
 }
 
@@ -148,7 +152,8 @@ impl Producer {
     }
 }
 
-/// The identity that counts: control batches carry a producer id, but no sequence.
+/// Returns the identity to use for sequence checks. Control batches have none: they carry a
+/// producer id but no sequence.
 fn identity(header: &BatchHeader) -> Option<ProducerIdentity> {
     header.producer.filter(|_| !header.is_control())
 }
@@ -168,7 +173,7 @@ impl Producers {
         self.by_id.iter().map(active).collect()
     }
 
-    /// The state without the batches from `end` on.
+    /// Returns the state without the batches at or above `end`.
     pub(crate) fn before(mut self, end: Offset) -> Producers {
         self.by_id.retain(|_, producer| {
             producer.batches.retain(|batch| batch.base_offset < end);
@@ -189,7 +194,7 @@ impl Producers {
         }
     }
 
-    /// Classifies a batch; changes nothing.
+    /// Classifies a batch without changing the state.
     pub(crate) fn check(
         &self,
         header: &BatchHeader,
@@ -253,7 +258,8 @@ impl Producers {
         }
     }
 
-    /// Takes a batch in that stands in the log. A batch of the log is a fact: whatever it is, it becomes the state.
+    /// Applies a batch that is stored in the log. The log is authoritative, so the batch is not
+    /// validated.
     pub(crate) fn apply(
         &mut self,
         header: &BatchHeader,
@@ -325,8 +331,8 @@ impl Producers {
         }
     }
 
-    /// Frees the producers beyond [`PRODUCERS_KEPT`] that this process has seen idle for [`PRODUCER_IDLE_MS_MIN`]. Stored
-    /// append times play no part, because a crash can lose them.
+    /// Evicts the producers beyond [`PRODUCERS_KEPT`] that this process has observed idle for
+    /// [`PRODUCER_IDLE_MS_MIN`]. Stored append times are not used, because a crash can lose them.
     pub(crate) fn expire(&mut self, log_end: Offset, monotonic_ms: u64) {
         if self.by_id.len() <= PRODUCERS_KEPT {
             self.idle_mark = None;
@@ -363,7 +369,7 @@ impl Producers {
         frame(MAGIC, &payload)
     }
 
-    /// `None` if the bytes are not what [`Producers::encode`] makes.
+    /// Returns `None` unless the bytes are an output of [`Producers::encode`].
     pub(crate) fn decode(bytes: &[u8]) -> Option<Producers> {
         let mut fields = Fields(unframe(MAGIC, bytes).ok()?);
         let (mut by_id, mut expired_id_max) = (HashMap::new(), None);

@@ -1,4 +1,5 @@
-//! Opening a log: at once after a clean stop, else by reading what the crash may have touched.
+//! Opens a log: immediately after a clean shutdown, otherwise by scanning the data that the crash
+//! may have affected.
 
 mod finish;
 mod opening;
@@ -17,8 +18,9 @@ use std::io;
 use std::sync::Arc;
 
 impl Log {
-    /// Opens, creating an empty log if the directory is absent; recovers. `clean`: the broker stopped cleanly last time
-    /// (files were synced and closed), so that the tail need not be scanned.
+    /// Opens and recovers a log, or creates an empty one if its directory is absent. `clean` means
+    /// that the broker last shut down cleanly (files synced and closed), so the tail need not be
+    /// scanned.
     pub fn open(
         env: &LogEnv,
         key: PartitionKey,

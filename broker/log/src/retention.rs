@@ -1,4 +1,4 @@
-//! The front of the log: what retention would take, moving the log start, unlinking what lies below it.
+//! Retention: plans deletions, advances the log start and unlinks the segments below it.
 
 use crate::LogError;
 use crate::config::Now;
@@ -9,9 +9,9 @@ use headwater_record::Offset;
 use std::sync::Arc;
 
 impl Log {
-    /// The log start that time and size retention would set now: a segment's end, at most `committed`, never beyond the
-    /// active segment's beginning. `None` if there is nothing to take. Sees the local segments only, so it is not asked
-    /// about a partition of which a part is in the tier.
+    /// Returns the log start that time and size retention would set now: the end of a segment, at
+    /// most `committed` and at most the active segment's base. Returns `None` if there is nothing
+    /// to delete. Considers only local segments, so it is not used for a partly tiered partition.
     pub fn retention_plan(&self, now: Now, committed: Offset) -> Option<Offset> {
         self.front_to_go(committed, |segment, left_bytes| {
             let kept_bytes = self.config.retention_bytes;
@@ -19,8 +19,8 @@ impl Log {
         })
     }
 
-    /// The end of the last of the sealed segments on this disk that may go, oldest first and at most up to `limit`.
-    /// `may_go` gets a segment and what would be left without it, in bytes.
+    /// Returns the end offset of the longest deletable prefix of local sealed segments, up to
+    /// `limit`. The predicate receives each segment and the bytes that would remain without it.
     pub(crate) fn front_to_go(
         &self,
         limit: Offset,
@@ -42,12 +42,13 @@ impl Log {
         plan
     }
 
-    /// Whether the segment reaches above the local start: the others only wait to be unlinked.
+    /// Returns whether the segment extends above the local start. Other segments are only waiting
+    /// to be unlinked.
     pub(crate) fn is_local(&self, segment: &Segment) -> bool {
         segment.end_offset() > self.local_start
     }
 
-    /// The sealed segments on this disk that end at or below `limit`, oldest first.
+    /// Returns the local sealed segments that end at or below `limit`, oldest first.
     pub(crate) fn sealed_segments(&self, limit: Offset) -> impl Iterator<Item = &Arc<Segment>> {
         let sealed = self.segments.split_last().map(|(_, sealed)| sealed);
         let sealed = sealed.unwrap_or_default().iter();
@@ -56,19 +57,20 @@ impl Log {
             .take_while(move |segment| segment.end_offset() <= limit)
     }
 
-    /// Whether every record of the segment was appended longer ago than time retention keeps.
+    /// Returns whether all records of the segment are older than the retention time.
     pub(crate) fn is_expired(&self, segment: &Segment, now: Now) -> bool {
         self.is_older(segment, self.config.retention_ms, now)
     }
 
-    /// Whether every record of the segment was appended so long ago.
+    /// Returns whether all records of the segment were appended at least `kept_ms` ago.
     pub(crate) fn is_older(&self, segment: &Segment, kept_ms: Option<u64>, now: Now) -> bool {
         let latest_ms = self.append_times.latest_below(segment.end_offset());
         now.is_past(latest_ms, kept_ms)
     }
 
-    /// Moves the log start (never back, never past `end`), and the local start with it if that is lower. Durable when the
-    /// returned job has run. Whole segments below are unlinked by `reclaim`, after that.
+    /// Advances the log start (never back, never past `end`), and the local start too if it is
+    /// lower. Durable once the returned job has run; `reclaim` then unlinks the segments entirely
+    /// below it.
     pub fn advance_start(&mut self, to: Offset) -> Result<StartJob, LogError> {
         self.check_usable()?;
         if to > self.end {
@@ -88,7 +90,7 @@ impl Log {
         Ok(self.start_job())
     }
 
-    /// What makes both starts durable as they are now.
+    /// Returns a job that persists the current log start and local start.
     pub(crate) fn start_job(&self) -> StartJob {
         StartJob {
             key: self.key,
@@ -101,15 +103,16 @@ impl Log {
         }
     }
 
-    /// Base of the first segment that stays when all below the local start are gone.
+    /// Returns the base offset of the first segment that remains once all segments below the local
+    /// start are reclaimed.
     pub(crate) fn kept_from(&self) -> Offset {
         let mut segments = self.segments.iter();
         let kept = segments.find(|segment| self.local_start < segment.end_offset());
         kept.unwrap_or_else(|| self.active()).base_offset()
     }
 
-    /// Seals the active segment if all of it lies below the log start, so that it can be reclaimed. On a full disk it stays
-    /// until it rolls for another reason.
+    /// Seals the active segment if it is entirely below the log start, so that it can be reclaimed.
+    /// On a full disk it stays active until it rolls for another reason.
     fn retire_active(&mut self) -> Result<(), LogError> {
         if self.log_start < self.end || self.active().size_bytes() == 0 {
             return Ok(());
@@ -120,15 +123,15 @@ impl Log {
         }
     }
 
-    /// Whether the oldest segment lies below the durable local start.
+    /// Returns whether the oldest segment is entirely below the durable local start.
     pub fn waits_for_reclaim(&self) -> bool {
         let durable_start = self.shared.durable().local.min(self.local_start);
         let first = self.segments.first();
         self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= durable_start)
     }
 
-    /// Unlinks at most `segments_max` segments that lie below the durable local start; returns whether more remain.
-    /// Off-turn work.
+    /// Unlinks at most `segments_max` segments below the durable local start, and returns whether
+    /// more remain. Run this outside the step.
     pub fn reclaim(&mut self, segments_max: usize) -> Result<bool, LogError> {
         for _ in 0..segments_max {
             if !self.waits_for_reclaim() {

@@ -1,4 +1,5 @@
-//! Rolling: the active segment is sealed and another begins, with a snapshot of the producer state between them.
+//! Segment rolling: seals the active segment, starts a new one and snapshots the producer state at
+//! the boundary.
 
 use crate::config::Now;
 use crate::env::LogEnv;
@@ -13,8 +14,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 impl Log {
-    /// Rolls by age, when retention could take the whole active segment, or when all of it lies below the log start.
-    /// Empty segments never roll.
+    /// Rolls the active segment if it is too old, entirely past retention, or entirely below the
+    /// log start. Empty segments never roll.
     pub fn roll_if_due(&mut self, now: Now) -> Result<bool, LogError> {
         self.check_usable()?;
         let segment = self.active();
@@ -45,14 +46,14 @@ impl Log {
         }) && self.active().size_bytes() > 0
     }
 
-    /// Seals the active segment and begins another at the end.
+    /// Seals the active segment and starts a new one at the log end.
     pub(crate) fn roll(&mut self) -> Result<(), LogError> {
         self.begin_segment()?;
         self.write_producers();
         Ok(())
     }
 
-    /// The same without a snapshot of the producer state.
+    /// Like `roll`, but without a producer snapshot.
     pub(crate) fn begin_segment(&mut self) -> Result<(), LogError> {
         let path = files::at_offset(self.key, self.end, LOG);
         let file = create_empty(&self.env, &path)?;
@@ -66,8 +67,9 @@ impl Log {
         Ok(())
     }
 
-    /// Writes a snapshot of the producer state at the end and removes the oldest, but not the one where the log begins on
-    /// this disk: nothing else has what was before. Derived: a failure costs time later.
+    /// Writes a producer snapshot at the log end and removes the oldest ones. Keeps the snapshot at
+    /// the first retained segment, the only source of earlier state. Snapshots are derived, so a
+    /// failure only costs time later.
     pub(crate) fn write_producers(&self) {
         let disk = &*self.env.disk;
         let path = files::at_offset(self.key, self.end, PRODUCERS);
@@ -76,11 +78,12 @@ impl Log {
         let written = files::replace(disk, &path, &self.producers.encode(), false)
             .and_then(|()| self.remove_producers(is_surplus));
         if let Err(error) = written {
-            tracing::warn!(%error, "producer snapshot not written; the log will be read instead");
+            tracing::warn!(%error, "cannot write the producer snapshot; the state will be rebuilt from the log");
         }
     }
 
-    /// Removes the snapshots chosen by their offset and the number of newer ones.
+    /// Removes the snapshots selected by the predicate, which receives each one's offset and the
+    /// number of newer snapshots.
     pub(crate) fn remove_producers(
         &self,
         chosen: impl Fn(Offset, usize) -> bool,
@@ -105,7 +108,7 @@ impl Log {
     }
 }
 
-/// A new segment's file; one that a crash left behind is emptied.
+/// Creates a new segment file, truncating any leftover from a crash.
 pub(crate) fn create_empty(env: &LogEnv, path: &Path) -> Result<Arc<dyn DiskFile>, LogError> {
     let create = || {
         let file = env.disk.open(path, true)?;

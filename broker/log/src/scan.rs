@@ -1,7 +1,9 @@
-//! Walking the batches of a segment file: each checked by CRC and by context, damage stepped over.
+//! Scans the batches of a segment file, checking each against its CRC and its context, and skipping
+//! damage.
 //!
-//! Base offset, length and leader epoch lie outside a batch's CRC. They are held to the context: the base offset is the
-//! end of the batch before, the epoch is the epochs file's at that offset, the length stays within bounds.
+//! A batch's CRC does not cover its base offset, length or leader epoch. These are checked against
+//! the context: the base offset must be the end of the previous batch, the epoch must match the
+//! epochs file at that offset, and the length must be within bounds.
 
 use crate::DiskFile;
 use crate::LogError;
@@ -14,21 +16,21 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// Where the bytes of a file come from.
+/// Selects how a file is read.
 #[derive(Clone, Copy)]
 enum Source {
     Disk,
-    /// The page cache alone.
+    /// Reads only from the page cache.
     Memory,
-    /// Past the page cache.
+    /// Bypasses the page cache.
     Medium,
 }
 
-/// Reads pieces of a file, a large chunk at a time.
+/// Reads ranges of a file through a buffer of one large chunk.
 pub(crate) struct ChunkReader {
     file: Arc<dyn DiskFile>,
     path: PathBuf,
-    /// Nothing at or behind this position is read.
+    /// Nothing at or after this position is read.
     limit: u64,
     source: Source,
     chunk_bytes: usize,
@@ -49,25 +51,25 @@ impl ChunkReader {
         }
     }
 
-    /// Reads what the medium holds instead of the page cache.
+    /// Bypasses the page cache.
     pub(crate) fn past_cache(mut self) -> ChunkReader {
         self.source = Source::Medium;
         self
     }
 
-    /// Reads what memory holds, and fails rather than waits for the medium.
+    /// Reads only from the page cache, and fails instead of waiting for the device.
     pub(crate) fn memory_only(mut self) -> ChunkReader {
         self.source = Source::Memory;
         self
     }
 
-    /// Reads so much at once.
+    /// Sets the read size.
     pub(crate) fn chunk_bytes(mut self, bytes: usize) -> ChunkReader {
         self.chunk_bytes = bytes;
         self
     }
 
-    /// `len` bytes at `position`, or fewer at the limit or the end of the file.
+    /// Returns `len` bytes at `position`, or fewer at the limit or the end of the file.
     pub(crate) fn get(&mut self, position: u64, len: usize) -> Result<Bytes, LogError> {
         let len = (self.limit.saturating_sub(position)).min(len as u64) as usize;
         if let Some(held) = self.held(position, len) {
@@ -98,17 +100,18 @@ impl ChunkReader {
     }
 }
 
-/// What the batches of a stretch are held to.
+/// The constraints against which scanned batches are validated.
 #[derive(Clone, Copy)]
 pub(crate) struct Context<'a> {
     /// `None` while the epochs file itself is being rebuilt.
     pub(crate) epochs: Option<&'a Epochs>,
-    /// No batch ends above.
+    /// Upper bound on the end offset of any batch.
     pub(crate) end_max: Offset,
 }
 
 impl Context<'_> {
-    /// The header at the front of `bytes`, if it fits: at `expected` exactly, or at it or later.
+    /// Decodes the header at the front of `bytes`, if it is valid in this context. Its base offset
+    /// must be `expected`, or may be higher unless `exact`.
     pub(crate) fn header(
         &self,
         bytes: &[u8],
@@ -119,7 +122,8 @@ impl Context<'_> {
         self.admits(&header, expected, exact).then_some(header)
     }
 
-    /// The batch at the front of `bytes`, if it fits at `expected` and verifies. More may follow it.
+    /// Returns the batch at the front of `bytes`, if it starts at `expected` and passes
+    /// verification. Trailing bytes are allowed.
     pub(crate) fn batch(&self, bytes: &Bytes, expected: Offset) -> Option<Batch> {
         let header = self.header(bytes, expected, true)?;
         let batch = bytes
@@ -128,7 +132,8 @@ impl Context<'_> {
         Batch::verify(batch, BATCH_BYTES_MAX).ok()
     }
 
-    /// Whether a header that claims to follow `expected` fits; `exact`: directly.
+    /// Returns whether a header is valid in this context. Its base offset must be `expected`, or
+    /// may be higher unless `exact`.
     fn admits(&self, header: &BatchHeader, expected: Offset, exact: bool) -> bool {
         let base = header.base_offset;
         let placed = match exact {
@@ -144,23 +149,23 @@ impl Context<'_> {
     }
 }
 
-/// One step of a walk.
+/// The result of one scan step.
 pub(crate) enum Step {
-    /// A sound batch at this position.
+    /// A valid batch and its position.
     Batch(u64, Batch),
-    /// What stands here is not the batch that should: the walk does not move.
+    /// The expected batch is not here. The scanner does not advance.
     Invalid,
-    /// The end of the stretch, exactly.
+    /// The scan reached the end of the range exactly.
     End,
 }
 
-/// A walk over the batches of one segment file.
+/// A cursor over the batches of one segment file.
 pub(crate) struct Walk<'a> {
     reader: ChunkReader,
     context: Context<'a>,
-    /// Where the next batch should stand.
+    /// Expected position of the next batch.
     pub(crate) position: u64,
-    /// Where it should begin.
+    /// Expected base offset of the next batch.
     pub(crate) offset: Offset,
 }
 
@@ -179,7 +184,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Checks the batch here and steps over it.
+    /// Verifies the batch at the current position and advances past it.
     pub(crate) fn step(&mut self) -> Result<Step, LogError> {
         if self.position >= self.reader.limit {
             return Ok(Step::End);
@@ -216,8 +221,8 @@ impl<'a> Walk<'a> {
         Ok(Batch::verify(bytes, BATCH_BYTES_MAX).ok())
     }
 
-    /// Steps over damage: to the next place where a batch verifies that begins at the expected offset or later. Returns
-    /// the offsets in between, or `None` (and stays) if there is no such place.
+    /// Skips damage: advances to the next valid batch that starts at or after the expected offset.
+    /// Returns the skipped offsets, or `None` without moving if there is no such batch.
     pub(crate) fn resync(&mut self) -> Result<Option<Range<Offset>>, LogError> {
         let offset = self.offset;
         let Some((next, base)) = self.next_sound()? else {
@@ -229,7 +234,7 @@ impl<'a> Walk<'a> {
     }
 
     fn next_sound(&mut self) -> Result<Option<(u64, Offset)>, LogError> {
-        // The length of the damaged batch is sound more often than not.
+        // The length field of a damaged batch is usually intact, so try it first.
         let head = self.reader.get(self.position, BatchHeader::SIZE_BYTES)?;
         if let Ok(header) = BatchHeader::decode(&head)
             && header.size_bytes <= BATCH_BYTES_MAX
@@ -247,7 +252,7 @@ impl<'a> Walk<'a> {
             }
             let places = window.len() - BatchHeader::SIZE_BYTES + 1;
             for (at, bytes) in window.windows(BatchHeader::SIZE_BYTES).enumerate() {
-                // Nearly every place falls out by its magic byte.
+                // The magic byte rules out almost every position.
                 if bytes.get(BatchHeader::PREFIX_BYTES - 1) != Some(&2) {
                     continue;
                 }
@@ -262,8 +267,9 @@ impl<'a> Walk<'a> {
         Ok(None)
     }
 
-    /// Whether a batch verifies here and what follows it goes on from its end. A record's value may well hold a whole
-    /// batch, and must never be taken for one of ours.
+    /// Returns the base offset of the batch at `position`, if it is valid and the following data
+    /// continues from its end. A record value may contain a whole batch, which must never be
+    /// mistaken for one of the log's.
     fn confirmed(&mut self, position: u64) -> Result<Option<Offset>, LogError> {
         let Some(batch) = self.batch_at(position, self.offset, false)? else {
             return Ok(None);

@@ -1,4 +1,5 @@
-//! Sealed segments as the tier takes them: what there is to upload, and what belongs to each beside its batches.
+//! Sealed segments as the tier sees them: the candidates for upload, and the metadata uploaded with
+//! each.
 
 use crate::LogError;
 use crate::files::{self, PRODUCERS};
@@ -7,39 +8,41 @@ use crate::log::Log;
 use crate::producers::Producers;
 use headwater_record::{LeaderEpoch, Offset};
 
-/// A segment on this disk that is not appended to any more.
+/// A local segment that is no longer appended to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedSegment {
     /// Offset of its first record.
     pub base_offset: Offset,
-    /// Offset behind its last record.
+    /// Offset after its last record.
     pub end_offset: Offset,
     /// Size of its batches.
     pub size_bytes: u64,
-    /// No record of it was appended later, in milliseconds since 1970; `None` if that is not known.
+    /// Upper bound on the append time of its records, in milliseconds since the Unix epoch; `None`
+    /// if unknown.
     pub latest_append_ms: Option<i64>,
 }
 
-/// What a segment's batches do not say themselves.
+/// Metadata of a segment that cannot be derived from its batches.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SegmentContext {
-    /// The leader epochs of its batches and where each began, in order; the first may have begun before the segment.
+    /// The leader epochs of its batches with their start offsets, in order. The first may start
+    /// before the segment.
     pub epochs: Vec<(LeaderEpoch, Offset)>,
-    /// Append-time marks within the segment: offset and milliseconds since 1970.
+    /// Append time markers within the segment: offset, and milliseconds since the Unix epoch.
     pub append_marks: Vec<(Offset, i64)>,
-    /// No record of it was appended later; `None` if that is not known.
+    /// Upper bound on the append time of its records; `None` if unknown.
     pub latest_append_ms: Option<i64>,
-    /// The producer state at its end, as the file holds it. `None` if there is no sound one: it is derived, and only the
-    /// newest few are kept.
+    /// The encoded producer snapshot at its end. `None` if there is no intact one: snapshots are
+    /// derived, and only the newest few are kept.
     pub producers: Option<Vec<u8>>,
 }
 
 impl Log {
-    /// Sealed segments on this disk that end at or below `limit`, oldest first. The first may begin below the local
-    /// start. Where one does not begin at the end of the one before, what was between them is lost.
+    /// Returns the local sealed segments that end at or below `limit`, oldest first. The first may
+    /// start below the local start. A gap between two segments means that those records are lost.
     pub fn sealed(&self, limit: Offset) -> Vec<SealedSegment> {
         self.sealed_segments(limit)
-            // One without a record stays where the log went on behind damage.
+            // An empty segment remains where the log resumed after damage.
             .filter(|segment| segment.size_bytes() > 0)
             .map(|segment| SealedSegment {
                 base_offset: segment.base_offset(),
@@ -50,15 +53,15 @@ impl Log {
             .collect()
     }
 
-    /// Bytes of the segments that begin at or above `offset`.
+    /// Returns the total size of the segments that start at or above `offset`.
     pub fn bytes_from(&self, offset: Offset) -> u64 {
         let segments = self.segments.iter();
         let above = segments.filter(|segment| segment.base_offset() >= offset);
         above.map(|segment| segment.size_bytes()).sum()
     }
 
-    /// What belongs to a segment from `base` to `end`. Reads one small file. Out of range if the log does not reach so
-    /// far.
+    /// Returns the metadata of the segment from `base` to `end`. Reads one small file. Fails with
+    /// `OutOfRange` if `end` is past the log end.
     pub fn segment_context(&self, base: Offset, end: Offset) -> Result<SegmentContext, LogError> {
         if base > end || end > self.end {
             return Err(LogError::OutOfRange {
@@ -70,7 +73,7 @@ impl Log {
         let path = files::at_offset(self.key, end, PRODUCERS);
         let producers = files::read_small(&*self.env.disk, &path)?;
         let producers = producers.and_then(|bytes| Producers::decode(&bytes));
-        // Every cold read loads the footer that holds these bytes.
+        // Keep the snapshot small: every read from the tier loads the footer that holds it.
         let producers = producers.map(|mut producers| {
             producers.evict(PRODUCERS_KEPT, Offset::MAX);
             producers.encode()

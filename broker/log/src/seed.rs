@@ -1,4 +1,5 @@
-//! A partition's directory made from what the tier knows of it: no records, and everything that comes before them.
+//! Creates a partition's directory from the tier's metadata: no records, but all the state needed
+//! to append after them.
 
 use crate::append_times::AppendMark;
 use crate::config::PartitionKey;
@@ -14,28 +15,30 @@ use headwater_record::{LeaderEpoch, Offset};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Ending of a directory that is not finished; a later seeding begins it anew.
+/// Extension of an incomplete directory. A later seeding replaces it.
 const UNFINISHED: &str = "seed";
 
-/// What a log begins with whose records are all in the tier.
+/// The initial state of a log whose records are all in the tier.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogSeed {
     /// First offset that may be read.
     pub log_start: Offset,
-    /// Offset of the next record: everything below is in the tier. Also the local start.
+    /// Offset of the next record, and also the local start. All lower records are in the tier.
     pub end: Offset,
-    /// Leader epochs and where each began; both grow strictly.
+    /// Leader epochs with their start offsets. Both strictly increase.
     pub epochs: Vec<(LeaderEpoch, Offset)>,
-    /// When the last record was appended, in milliseconds since 1970; nothing is appended earlier.
+    /// Append time of the last record, in milliseconds since the Unix epoch. New records never get
+    /// an earlier time.
     pub latest_append_ms: Option<i64>,
-    /// The producer state at `end`, as in [`SegmentContext`](crate::SegmentContext). Without it a retry across the seeding
-    /// is not told from a new batch.
+    /// The producer state at `end`, as in [`SegmentContext`](crate::SegmentContext). Without it, a
+    /// retry of a batch from before the seeding is not detected as a duplicate.
     pub producers: Option<Vec<u8>>,
 }
 
 impl Log {
-    /// Makes a partition's directory, durably, that [`Log::open`] then opens as a log without records on this disk. A
-    /// crash leaves all of it or none. Fails with `AlreadyExists` if the partition has a directory. Blocking.
+    /// Durably and atomically creates a partition's directory, which [`Log::open`] then opens as a
+    /// log without local records. Fails with `AlreadyExists` if the partition has a directory.
+    /// Blocking.
     pub fn seed(env: &LogEnv, key: PartitionKey, seed: &LogSeed) -> Result<(), LogError> {
         let dir = files::partition_dir(key);
         let contents = seed.files().map_err(|detail| LogError::Seed {
@@ -43,7 +46,7 @@ impl Log {
             detail,
         })?;
         let disk = &*env.disk;
-        if disk.exists(&dir).map_err(LogError::io("look at", &dir))? {
+        if disk.exists(&dir).map_err(LogError::io("stat", &dir))? {
             let source = io::ErrorKind::AlreadyExists.into();
             return Err(LogError::io("seed", &dir)(source));
         }
@@ -55,17 +58,18 @@ impl Log {
             write_synced(disk, &unfinished.join(name), bytes)?;
         }
         sync_dir(disk, &unfinished)?;
-        // A mark left over from a directory that is gone must not speak for this one.
+        // A stale mark from a deleted directory must not apply to this one.
         if matches!(env.marks.get(key), MarkState::Valid { .. }) {
             env.marks.remove(key)?;
             env.marks.sync(env.marks.shard_of(key))?;
         }
-        // This commits.
+        // Commit point.
         disk.rename(&unfinished, &dir)
             .map_err(LogError::io("rename", &unfinished))?;
         dir.parent()
             .map_or(Ok(()), |parent| sync_dir(disk, parent))?;
-        // Not before: a mark without its directory would be damage. Until it is there the local start stands in for it.
+        // Write the mark last: a mark without its directory would look like damage. Until then, the
+        // local start serves as the mark.
         match seed.end > Offset::ZERO {
             true => env.marks.lower(key, seed.end),
             false => Ok(()),
@@ -74,18 +78,18 @@ impl Log {
 }
 
 impl LogSeed {
-    /// Names and contents of the files; what does not fit if it does not.
+    /// Returns the names and contents of the files, or a description of the seed's inconsistency.
     fn files(&self) -> Result<Vec<(String, Vec<u8>)>, String> {
         let LogSeed { log_start, end, .. } = *self;
         if log_start > end {
-            return Err(format!("log start {log_start} lies above end {end}"));
+            return Err(format!("log start {log_start} is above the log end {end}"));
         }
         let epochs = Epochs::checked(&self.epochs)
-            .ok_or("leader epochs or their starts do not grow strictly")?;
+            .ok_or("leader epochs or their start offsets are not strictly increasing")?;
         if let Some((epoch, start)) = self.epochs.last().filter(|(_, start)| *start > end) {
             let LeaderEpoch(epoch) = epoch;
             return Err(format!(
-                "leader epoch {epoch} begins at {start}, above end {end}"
+                "leader epoch {epoch} starts at {start}, above the log end {end}"
             ));
         }
         let mut files = vec![
@@ -94,7 +98,7 @@ impl LogSeed {
             (START.to_owned(), Starts::new(log_start, end).encode()),
         ];
         if let Some(bytes) = &self.producers {
-            Producers::decode(bytes).ok_or("the producer state does not verify")?;
+            Producers::decode(bytes).ok_or("the producer snapshot is damaged")?;
             files.push((files::offset_name(end, PRODUCERS), bytes.clone()));
         }
         if let (Some(ms), Some(last)) = (self.latest_append_ms, end.get().checked_sub(1)) {
@@ -119,7 +123,7 @@ fn sync_dir(disk: &dyn Disk, dir: &Path) -> Result<(), LogError> {
     disk.sync_dir(dir).map_err(LogError::io("sync", dir))
 }
 
-/// Removes what a crash left of an earlier seeding.
+/// Removes the leftovers of an interrupted seeding.
 fn remove_unfinished(disk: &dyn Disk, dir: &Path) -> Result<(), LogError> {
     let names = match disk.list(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),

@@ -1,4 +1,4 @@
-//! One segment: a `.log` file that is nothing but batches end to end, and its indexes.
+//! One segment: a `.log` file of concatenated batches, and its indexes.
 
 use crate::config::PartitionKey;
 use crate::env::LogEnv;
@@ -13,17 +13,20 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 
-/// Shared by the log that writes it and the views that read it. Holds no descriptor; files open through the cache.
+/// A segment, shared between the log that writes it and the views that read it. Holds no
+/// descriptor: files are opened through the cache.
 pub(crate) struct Segment {
     key: PartitionKey,
     base_offset: Offset,
     end_offset: AtomicU64,
     size_bytes: AtomicU64,
-    /// In memory while the segment is appended to; the files serve otherwise. The lock is held for memory work only.
+    /// In memory while the segment is active; otherwise the index files are used. The lock is never
+    /// held during I/O.
     index: RwLock<Option<SegmentIndex>>,
 }
 
-/// Where to start reading, and how far the next known place is.
+/// The result of an index lookup: the position to start reading at, and that of the next index
+/// entry.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Place {
     pub(crate) offset: Offset,
@@ -39,7 +42,7 @@ impl Segment {
         size_bytes: u64,
         index: Option<SegmentIndex>,
     ) -> Segment {
-        assert!(base_offset <= end_offset, "a segment ends before it begins");
+        assert!(base_offset <= end_offset, "a segment must not end before its base offset");
         Segment {
             key,
             base_offset,
@@ -53,12 +56,13 @@ impl Segment {
         self.base_offset
     }
 
-    /// Offset behind the last record (of a sealed segment: the base offset of the next one).
+    /// Returns the offset after the last record. For a sealed segment, this is the next segment's
+    /// base offset.
     pub(crate) fn end_offset(&self) -> Offset {
         Offset::new(self.end_offset.load(Ordering::Acquire))
     }
 
-    /// Logical size: what lies behind it in the file is not part of the log.
+    /// Returns the logical size. Any further bytes in the file are not part of the log.
     pub(crate) fn size_bytes(&self) -> u64 {
         self.size_bytes.load(Ordering::Acquire)
     }
@@ -78,7 +82,7 @@ impl Segment {
         opened.map_err(LogError::io("open", &path))
     }
 
-    /// Runs `change` on the index in memory, if it is there.
+    /// Runs `change` on the in-memory index, if it is loaded.
     pub(crate) fn with_index<T>(&self, change: impl FnOnce(&mut SegmentIndex) -> T) -> Option<T> {
         let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
         index.as_mut().map(change)
@@ -97,14 +101,14 @@ impl Segment {
         index.as_ref().map(read)
     }
 
-    /// The last place known at or below `offset`, if the index is in memory.
+    /// Returns the last indexed position at or below `offset`, if the index is in memory.
     pub(crate) fn locate_in_memory(&self, offset: Offset) -> Option<Place> {
         let relative_offset = offset.since(self.base_offset);
         let found = self.read_index(|index| index.at_offset(relative_offset));
         found.map(|(entry, next)| self.place(entry, next))
     }
 
-    /// The last place known at or below `offset`.
+    /// Returns the last indexed position at or below `offset`.
     pub(crate) fn locate(
         &self,
         env: &LogEnv,
@@ -123,7 +127,8 @@ impl Segment {
         Ok(place(index.at_offset(relative_offset)))
     }
 
-    /// The last place known below which every timestamp is less; `None` if that holds for the whole segment.
+    /// Returns the last indexed position before which all timestamps are less than `timestamp_ms`,
+    /// or `None` if all of the segment's timestamps are.
     pub(crate) fn locate_time(
         &self,
         env: &LogEnv,
@@ -149,7 +154,7 @@ impl Segment {
         Ok(find(&index).map(place))
     }
 
-    /// The segment's beginning: where to start when an index leads astray.
+    /// Returns the start of the segment, the fallback when an index is wrong.
     pub(crate) fn beginning(&self) -> Place {
         self.place(Entry::FIRST, None)
     }
@@ -222,7 +227,7 @@ impl Segment {
         Ok(found.map(|(entry, _)| Some(entry)))
     }
 
-    /// Reads the segment from its beginning and writes its index files anew, if the disk has room.
+    /// Scans the whole segment and rewrites its index files, if the disk has space.
     pub(crate) fn rebuild_index(
         &self,
         env: &LogEnv,
@@ -230,7 +235,7 @@ impl Segment {
     ) -> Result<SegmentIndex, LogError> {
         let (end, size) = (self.end_offset(), self.size_bytes());
         let index = self.scan_index(env, epochs, end, size)?;
-        // An append during the scan has made the index incomplete.
+        // Skip the write if an append during the scan made the index incomplete.
         if (end, size) == (self.end_offset(), self.size_bytes()) {
             self.write_index(env, &index);
         }
@@ -264,7 +269,7 @@ impl Segment {
         Ok(index)
     }
 
-    /// Reads the index into memory, to go on appending.
+    /// Loads the index into memory in order to resume appending.
     pub(crate) fn load_index(
         &self,
         env: &LogEnv,
@@ -288,11 +293,11 @@ impl Segment {
         self.forget_index_files(env);
         let disk = &*env.disk;
         if let Err(error) = index_file::write(disk, self.key, self.base_offset, end, size, index) {
-            tracing::warn!(%error, "index not written; it will be rebuilt when needed");
+            tracing::warn!(%error, "cannot write the index; it will be rebuilt when needed");
         }
     }
 
-    /// Writes the index in memory to its files and drops it from memory.
+    /// Writes the in-memory index to its files and frees it.
     pub(crate) fn seal_index(&self, env: &LogEnv) {
         let mut guard = self.index.write().unwrap_or_else(PoisonError::into_inner);
         let index = guard.take();
@@ -309,14 +314,14 @@ impl Segment {
         }
     }
 
-    /// Unlinks the index files, before the log that they describe is cut.
+    /// Unlinks the index files. Call this before truncating the segment.
     pub(crate) fn remove_index_files(&self, env: &LogEnv) -> Result<(), LogError> {
         [INDEX, TIME_INDEX]
             .iter()
             .try_for_each(|extension| self.remove_file(env, extension))
     }
 
-    /// Unlinks the segment's files, the log last, so that no index is ever without its log.
+    /// Unlinks the segment's files, the `.log` file last, so that no index is left without it.
     pub(crate) fn remove_files(&self, env: &LogEnv) -> Result<(), LogError> {
         self.remove_index_files(env)?;
         self.remove_file(env, LOG)
@@ -329,5 +334,5 @@ impl Segment {
     }
 }
 
-/// Interval of an index that is rebuilt while nobody says another.
+/// Index interval for a rebuild, where the configured one is not available.
 const REBUILT_INTERVAL_BYTES: u32 = 4096;

@@ -1,4 +1,4 @@
-//! What a log shares with its jobs, which run on other threads, and with its views.
+//! State that a log shares with its views, and with its jobs on other threads.
 
 use crate::config::PartitionKey;
 use crate::files::{self, EPOCHS};
@@ -9,16 +9,17 @@ use std::ops::Range;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// What a log shares with its jobs and views.
+/// State shared between a log, its jobs and its views.
 #[derive(Default)]
 pub(crate) struct Shared {
-    /// Grows before anything is cut off the log: views taken earlier may then read other bytes than they expect.
+    /// Incremented before every truncation. Views from an earlier generation may then read
+    /// unexpected bytes.
     pub(crate) generation: AtomicU64,
-    /// What the `start` file holds, synced. Nothing at or above `local` may be unlinked.
+    /// The synced contents of the `start` file. Nothing at or above `local` may be unlinked.
     durable: Mutex<Starts>,
-    /// Version of the epochs that the file holds, synced.
+    /// Version of the synced epochs file.
     epochs_written: Mutex<u64>,
-    /// Held while the file is written; `durable` is held for memory work only.
+    /// Serializes writes of the `start` file, so that `durable` is never held during I/O.
     start_file: Mutex<()>,
     damaged: Mutex<Vec<Range<Offset>>>,
 }
@@ -32,12 +33,13 @@ impl Shared {
         }
     }
 
-    /// The starts that outlive a crash.
+    /// Returns the start offsets that survive a crash.
     pub(crate) fn durable(&self) -> Starts {
         *self.durable.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs `write`, one at a time, which gets the durable starts and makes durable those that it returns.
+    /// Runs `write` under the file lock. It receives the durable start offsets, and must persist
+    /// those that it returns.
     pub(crate) fn write_starts(
         &self,
         write: impl FnOnce(Starts) -> Result<Starts, LogError>,
@@ -84,7 +86,7 @@ impl Shared {
             .cloned()
     }
 
-    /// Remembers damage, so that it is looked for once.
+    /// Records a damaged range, so that it is scanned only once.
     pub(crate) fn add_damage(&self, range: Range<Offset>) {
         let mut damaged = self.damaged_ranges();
         if !damaged.contains(&range) {
@@ -93,7 +95,7 @@ impl Shared {
         }
     }
 
-    /// Forgets damage outside `local_start..end`.
+    /// Clips the damaged ranges to `local_start..end`.
     pub(crate) fn clip_damage(&self, local_start: Offset, end: Offset) {
         self.damaged_ranges().retain_mut(|range| {
             range.start = range.start.max(local_start);

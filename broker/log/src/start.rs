@@ -1,4 +1,4 @@
-//! Where a log starts, on the whole and on this disk: the `start` file.
+//! The `start` file, which holds the log start offset and the local start offset.
 
 use crate::files::Fields;
 use crate::frame::{frame, unframe};
@@ -6,13 +6,13 @@ use headwater_record::Offset;
 
 const MAGIC: [u8; 4] = *b"HWST";
 
-/// Widths of a copy in the file: with one number and with two.
+/// Possible sizes of one copy in the file: with one offset, and with two.
 const COPY_BYTES: [usize; 2] = [16 + 8, 16 + 16];
 
-/// The two starts of a log: `log <= local`.
+/// The two start offsets of a log: `log <= local`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Starts {
-    /// First offset that may be read, wherever it is.
+    /// First readable offset, on this disk or in the tier.
     pub(crate) log: Offset,
     /// First offset on this disk.
     pub(crate) local: Offset,
@@ -26,13 +26,14 @@ impl Starts {
         }
     }
 
-    /// Of each number the later one.
+    /// Returns the maximum of each offset.
     pub(crate) fn later(self, other: Starts) -> Starts {
         Starts::new(self.log.max(other.log), self.local.max(other.local))
     }
 
-    /// The same frame twice: nothing else holds these numbers, so one flipped bit must not lose them. With the log start
-    /// alone where that says it all, which brokers from before the tier read as well.
+    /// Encodes the same frame twice: these offsets are stored nowhere else, so one flipped bit must
+    /// not lose them. Omits the local start if it equals the log start, so that releases without
+    /// tiering can read the file.
     pub(crate) fn encode(self) -> Vec<u8> {
         let mut payload = self.log.get().to_le_bytes().to_vec();
         if self.local > self.log {
@@ -42,7 +43,7 @@ impl Starts {
         [copy.clone(), copy].concat()
     }
 
-    /// From whichever copy is sound, of either width.
+    /// Decodes the first intact copy, of either size.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Starts> {
         let copies = COPY_BYTES
             .iter()
@@ -77,7 +78,7 @@ mod tests {
         assert_eq!(
             starts(700, 700).encode(),
             bytes,
-            "and is what we write where the two are one"
+            "equal offsets are written in the old format"
         );
     }
 

@@ -1,9 +1,10 @@
-//! What becomes of topic directories that are no longer wanted, or that nobody knows.
+//! Removes deleted topic directories and quarantines unknown ones.
 //!
-//! A deleted topic's directory is renamed to `topics/<uuid>.deleted` first, which is durable and quick, and then unlinked
-//! in bounded steps; a crash in between is resumed at the next start. So is that of a replica which other brokers have in
-//! this one's place, by the name `topics/<uuid>.<partition>.deleted`. A directory that nobody knows is moved to
-//! `quarantine/` and never deleted by us: it may be all that is left of somebody's data.
+//! A deleted topic's directory is first renamed to `topics/<uuid>.deleted`, which is fast and
+//! durable, and then unlinked in bounded steps. After a crash, the deletion resumes at the next
+//! startup. The same applies to a replica that was moved to other brokers, under the name
+//! `topics/<uuid>.<partition>.deleted`. An unknown directory is moved to `quarantine/` and never
+//! deleted by the broker: it may be the last copy of a user's data.
 
 use crate::disk::create_dir_all_synced;
 use crate::files::{TOPICS_DIR, partition_dir};
@@ -16,38 +17,39 @@ use uuid::Uuid;
 const QUARANTINE_DIR: &str = "quarantine";
 const DELETED_SUFFIX: &str = ".deleted";
 
-/// What the metadata say of a topic whose directory is there.
+/// The state, according to the metadata, of a topic that has a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TopicFate {
     /// The topic exists.
     Keep,
-    /// There is a tombstone.
+    /// The topic is marked as deleted.
     Delete,
-    /// Neither.
+    /// The metadata does not know the topic.
     Unknown,
 }
 
-/// What a step of deletion has done.
+/// The result of one deletion step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TrashStep {
-    /// The topic of which nothing is left, durably.
+    /// The topic whose deletion this step durably completed.
     pub finished: Option<Uuid>,
     /// Whether there is work for another step.
     pub more: bool,
 }
 
-/// Deleted topics and replicas whose files are not all gone yet.
+/// Deleted topics and replicas that still have files to unlink.
 pub struct Trash {
     env: LogEnv,
     /// Topics whose directory has been renamed.
     deleted: VecDeque<Uuid>,
-    /// Replicas whose directory has been renamed. They go first.
+    /// Replicas whose directory has been renamed. They are deleted before topics.
     replicas: VecDeque<PartitionKey>,
 }
 
 impl Trash {
-    /// Looks at the topic directories at start: resumes deletions, deletes what has a tombstone, and quarantines what
-    /// nobody knows. Returns the names that were quarantined now. To be called before any log is opened.
+    /// Scans the topic directories at startup: resumes deletions, deletes topics marked as deleted
+    /// and quarantines unknown entries. Returns the newly quarantined names. Call this before
+    /// opening any log.
     pub fn open(
         env: LogEnv,
         fate: impl Fn(Uuid) -> TopicFate,
@@ -83,13 +85,13 @@ impl Trash {
         Ok((trash, quarantined))
     }
 
-    /// Takes a topic's directory out of use, durably; no log of it may be open any more. Its files go by `step`. A
-    /// topic without a directory is no error, so that a deletion can be asked for twice.
+    /// Durably renames a topic's directory for deletion by `step`. None of its logs may be open.
+    /// Idempotent: a missing directory is not an error.
     pub fn delete(&mut self, topic: Uuid) -> Result<(), LogError> {
         let (dir, deleted) = (topic_dir(topic), deleted_dir(topic));
         self.env.files.forget_dir(&dir);
         let disk = &*self.env.disk;
-        if disk.exists(&dir).map_err(failed("look at", &dir))? {
+        if disk.exists(&dir).map_err(failed("stat", &dir))? {
             disk.rename(&dir, &deleted)
                 .map_err(failed("rename", &dir))?;
         }
@@ -101,32 +103,34 @@ impl Trash {
         Ok(())
     }
 
-    /// Takes the directory of one partition out of use, durably; its log must not be open any more. Its files go by `step`.
+    /// Durably renames a partition's directory for deletion by `step`. Its log must not be open.
     pub fn delete_replica(&mut self, key: PartitionKey) -> Result<(), LogError> {
         let (dir, deleted) = (partition_dir(key), deleted_replica_dir(key));
         self.env.files.forget_dir(&dir);
         let env = &self.env;
         let disk = &*env.disk;
-        // Journal and mark first: after a crash neither may speak for a log that begins anew here one day.
+        // Remove the journal data and the mark first: after a crash, they must not apply to a
+        // future log of this partition.
         let shard = env.marks.shard_of(key);
         env.journal.forget(key, shard)?;
         env.marks.remove(key)?;
         env.marks.sync(shard)?;
-        if !disk.exists(&dir).map_err(failed("look at", &dir))? {
+        if !disk.exists(&dir).map_err(failed("stat", &dir))? {
             return Ok(());
         }
         if self.replicas.contains(&key) {
-            // It was here before, and taken away before.
+            // An earlier deletion of this replica is still pending: finish it.
             remove_dir(disk, &deleted, &mut { usize::MAX })?;
         }
         disk.rename(&dir, &deleted)
             .map_err(failed("rename", &dir))?;
         let (topic, topics) = (topic_dir(key.topic), Path::new(TOPICS_DIR));
-        // The new name first: a crash in between may leave both, never neither.
+        // Sync the new name first: a crash may leave both names, but never neither.
         for dir in [topics, &topic] {
             disk.sync_dir(dir).map_err(failed("sync", dir))?;
         }
-        // It stays if other partitions are in it. Where it is empty, nobody would know it once the topic is deleted.
+        // This fails if other partitions remain. An empty directory would be unknown once the topic
+        // is deleted.
         if disk.remove_dir(&topic).is_ok() {
             disk.sync_dir(topics).map_err(failed("sync", topics))?;
         }
@@ -136,7 +140,7 @@ impl Trash {
         Ok(())
     }
 
-    /// The partitions that have a directory on this disk.
+    /// Returns the partitions that have a directory on this disk.
     pub fn stored_replicas(&self) -> Result<Vec<PartitionKey>, LogError> {
         let topics = Path::new(TOPICS_DIR);
         let list = |dir: &Path| self.env.disk.list(dir).map_err(failed("list", dir));
@@ -154,8 +158,9 @@ impl Trash {
         Ok(stored)
     }
 
-    /// Topics of which the metadata waits to hear that nothing is left. Those without a directory are `finished` by a step
-    /// once more: a crash may have come between the end of a deletion and its confirmation.
+    /// Queues topics whose deletion the metadata has not yet seen confirmed. A step reports them as
+    /// `finished` again even without a directory, because a crash may have come between the
+    /// deletion and its confirmation.
     pub fn await_confirmation(&mut self, topics: impl Iterator<Item = Uuid>) {
         let known: HashSet<Uuid> = self.deleted.iter().copied().collect();
         self.deleted
@@ -164,7 +169,7 @@ impl Trash {
 
     /// Unlinks at most `files_max` (at least 1) files and directories of one topic, then its sync marks. Blocking.
     pub fn step(&mut self, files_max: usize) -> Result<TrashStep, LogError> {
-        assert!(files_max > 0, "a step does something");
+        assert!(files_max > 0, "a step must unlink at least one file");
         if let Some(key) = self.replicas.front() {
             let dir = deleted_replica_dir(*key);
             if remove_dir(&*self.env.disk, &dir, &mut { files_max })? {
@@ -180,14 +185,14 @@ impl Trash {
         };
         let dir = deleted_dir(topic);
         let disk = &*self.env.disk;
-        let is_there = disk.exists(&dir).map_err(failed("look at", &dir))?;
+        let is_there = disk.exists(&dir).map_err(failed("stat", &dir))?;
         if is_there && !empty_dir(disk, &dir, &mut { files_max })? {
             return Ok(TrashStep {
                 finished: None,
                 more: true,
             });
         }
-        // The marks go while the directory's name is still there to remind us of them.
+        // Remove the marks while the directory still exists, so that a crash resumes their removal.
         self.env.marks.remove_topic(topic)?;
         if is_there {
             disk.remove_dir(&dir).map_err(failed("remove", &dir))?;
@@ -201,19 +206,20 @@ impl Trash {
         })
     }
 
-    /// Moves an entry of the topics directory out of the way. Its sync marks stay, for the day it is moved back.
+    /// Moves an entry of the topics directory to quarantine. Its sync marks stay, in case it is
+    /// moved back.
     fn quarantine(&self, name: &str) -> Result<(), LogError> {
         let (from, quarantine) = (Path::new(TOPICS_DIR).join(name), Path::new(QUARANTINE_DIR));
         let disk = &*self.env.disk;
         create_dir_all_synced(disk, quarantine).map_err(failed("create", quarantine))?;
         let mut to = quarantine.join(name);
         let mut number = 1;
-        while disk.exists(&to).map_err(failed("look at", &to))? {
+        while disk.exists(&to).map_err(failed("stat", &to))? {
             number += 1;
             to = quarantine.join(format!("{name}.{number}"));
         }
         disk.rename(&from, &to).map_err(failed("rename", &from))?;
-        // The new name first: a crash in between may leave both, never neither.
+        // Sync the new name first: a crash may leave both names, but never neither.
         for dir in [quarantine, Path::new(TOPICS_DIR)] {
             disk.sync_dir(dir).map_err(failed("sync", dir))?;
         }
@@ -221,7 +227,7 @@ impl Trash {
     }
 }
 
-/// Everything in quarantine, by name: for the health report.
+/// Returns the names of all quarantined entries, for the health report.
 pub fn quarantined(disk: &dyn Disk) -> Result<Vec<String>, LogError> {
     let dir = Path::new(QUARANTINE_DIR);
     match disk.list(dir) {
@@ -231,7 +237,7 @@ pub fn quarantined(disk: &dyn Disk) -> Result<Vec<String>, LogError> {
     }
 }
 
-/// A name in the topics directory that is one of ours.
+/// A recognized name in the topics directory.
 enum Entry {
     Topic(Uuid),
     Deleted(Uuid),
@@ -251,7 +257,7 @@ impl Entry {
             (Some(_), None) => Entry::Deleted(topic),
             (Some(_), Some(index)) => Entry::DeletedReplica(PartitionKey { topic, index }),
         };
-        // Only the form that we write: others would name another directory.
+        // Accept only the canonical spelling: any other would map to a different path.
         let dir = match entry {
             Entry::Topic(topic) => topic_dir(topic),
             Entry::Deleted(topic) => deleted_dir(topic),
@@ -274,10 +280,10 @@ fn deleted_replica_dir(key: PartitionKey) -> PathBuf {
     Path::new(TOPICS_DIR).join(format!("{topic}.{index}{DELETED_SUFFIX}"))
 }
 
-/// Unlinks a directory with what it holds, if it is there, taking each removal but its own from the budget; whether it is
-/// gone now.
+/// Recursively removes a directory, if it exists, and returns whether it is gone. Each removal
+/// except that of `dir` itself is charged to `budget`.
 fn remove_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, LogError> {
-    if disk.exists(dir).map_err(failed("look at", dir))? {
+    if disk.exists(dir).map_err(failed("stat", dir))? {
         if !empty_dir(disk, dir, budget)? {
             return Ok(false);
         }
@@ -286,7 +292,8 @@ fn remove_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, L
     Ok(true)
 }
 
-/// Unlinks what a directory holds, taking each removal from the budget; whether it is empty now.
+/// Removes a directory's contents, charging each removal to `budget`. Returns whether it is now
+/// empty.
 fn empty_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, LogError> {
     for (name, is_dir) in disk.list(dir).map_err(failed("list", dir))? {
         let path = dir.join(name);
@@ -384,7 +391,7 @@ mod tests {
         }
     }
 
-    /// What must hold after a start has gone through, whenever the power was lost before.
+    /// Checks the invariants after a completed startup, whenever power was lost before.
     fn check(disk: &SimDisk, context: &str) {
         let kept = files_below(disk, &topic_dir(KEPT));
         assert_eq!(kept, 6, "{context}: the kept topic is whole");

@@ -1,4 +1,4 @@
-//! A follower cuts the end of its log where the leader's epochs say so.
+//! Truncates a follower's log at the point where it diverges from the leader's epoch history.
 
 use crate::LogError;
 use crate::files;
@@ -11,23 +11,24 @@ use headwater_record::Offset;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// Where a log can be cut: between two batches.
+/// A truncation point between two batches.
 struct Boundary {
-    /// Number of the segment that stays last.
+    /// Index of the last retained segment.
     segment: usize,
-    /// Size that it is cut to.
+    /// Size to which that segment is truncated.
     position: u64,
     offset: Offset,
 }
 
 impl Log {
-    /// Cuts everything at and above `end`, and the whole of a batch that `end` falls into, and forgets the epochs that
-    /// began there: lowers the mark and the epochs file and syncs both, then cuts and syncs. Blocking; after an I/O error
-    /// the log is unusable until it is opened again. Out of range if records would go that lie below the local start, or
-    /// share a batch with it.
+    /// Removes all records at and above `end`, including the whole batch that contains `end`, and
+    /// the epochs that start there. Durably lowers the sync mark and the epochs file first, then
+    /// truncates and syncs the segments. Blocking; after an I/O error the log is unusable until it
+    /// is reopened. Fails with `OutOfRange` if it would remove records below the local start, or in
+    /// the same batch as it.
     pub fn truncate(&mut self, end: Offset) -> Result<(), LogError> {
         self.check_usable()?;
-        // An epoch may have begun at the very end and have no record yet.
+        // An epoch may start exactly at the log end and have no records yet.
         if end > self.end || (end == self.end && !self.epochs.any_from(end)) {
             return Ok(());
         }
@@ -56,7 +57,8 @@ impl Log {
             offset: end,
         } = boundary;
         self.forget_state();
-        // Before anything else: sync jobs that run meanwhile must not bring back what is cut, nor must the journal.
+        // Do this first, so that neither sync jobs in flight nor the journal can restore truncated
+        // data.
         self.shared.generation.fetch_add(1, Ordering::AcqRel);
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
@@ -72,7 +74,7 @@ impl Log {
         self.shared
             .write_epochs(disk, self.key, self.epochs_version, &bytes)?;
 
-        // Snapshots first: one that describes cut records must not outlive them.
+        // Remove snapshots first: one that describes truncated records must not outlive them.
         self.remove_producers(|offset, _| offset > end)?;
         let segments = Arc::make_mut(&mut self.segments);
         let cut_off = segments.split_off(kept + 1);
@@ -84,7 +86,7 @@ impl Log {
         let file = active.open(&self.env)?;
         let path = active.log_path();
         file.truncate(position)
-            .map_err(LogError::io("cut", &path))?;
+            .map_err(LogError::io("truncate", &path))?;
         file.sync().map_err(LogError::io("sync", &path))?;
         files::sync_dirs(&*self.env.disk, &files::dirs_to_root(self.key))?;
 
@@ -108,7 +110,7 @@ impl Log {
         self.restore_producers()
     }
 
-    /// The segment that holds `end`, and position and offset of the batch boundary at or below it.
+    /// Returns the batch boundary at or below `end`.
     fn boundary(&self, end: Offset) -> Result<Boundary, LogError> {
         let later = self
             .segments
@@ -129,7 +131,7 @@ impl Log {
             let (position, offset) = (walk.position, walk.offset);
             let passes = match walk.step()? {
                 Step::Batch(..) => walk.offset > end,
-                // A damaged stretch that reaches beyond `end` goes as a whole, like a batch.
+                // A damaged range that extends beyond `end` is removed whole, like a batch.
                 Step::Invalid => walk.resync()?.is_none() || walk.offset > end,
                 Step::End => true,
             };

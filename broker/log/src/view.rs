@@ -1,4 +1,4 @@
-//! Reading: a snapshot of a log that never waits for its writer.
+//! The read path: a snapshot of a log that never waits for the writer.
 
 use crate::append_times::AppendTimes;
 use crate::config::PartitionKey;
@@ -20,7 +20,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// A log as it was when the view was taken. Cheap to clone; reads block on the disk only.
+/// A point-in-time view of a log. Cheap to clone; reads block only on the disk.
 #[derive(Clone)]
 pub struct LogView(Arc<Snapshot>);
 
@@ -35,24 +35,26 @@ struct Snapshot {
     log_start: Offset,
     local_start: Offset,
     end: Offset,
-    /// Size of the last segment, which goes on growing.
+    /// Size of the last segment when the view was taken. The file may have grown since.
     tail_bytes: u64,
 }
 
-/// Whole batches, end to end, as they stand on disk.
+/// Consecutive whole batches, exactly as stored on disk.
 #[derive(Clone, Debug)]
 pub struct ReadSlice {
     /// The batches; empty at the end of the log.
     pub bytes: Bytes,
-    /// Offset behind them: where to read on.
+    /// Offset after the last batch, at which the next read starts.
     pub next_offset: Offset,
 }
 
-/// Bytes read on top of those asked for where the index does not say how far the next batch is.
+/// Extra bytes to read when the index has no next entry to bound the position of the requested
+/// batch.
 const READ_AHEAD_BYTES: u64 = 64 * 1024;
 
 impl Log {
-    /// A snapshot for readers; cheap. Take a new one after append, roll, truncate, delete.
+    /// Returns a cheap snapshot for readers. Take a new one after every append, roll, truncation or
+    /// deletion.
     pub fn view(&self) -> LogView {
         LogView(Arc::new(Snapshot {
             key: self.key,
@@ -71,7 +73,7 @@ impl Log {
 }
 
 impl LogView {
-    /// First offset that may be read, from this disk or from the tier.
+    /// Returns the first readable offset, on this disk or in the tier.
     pub fn log_start(&self) -> Offset {
         self.0.log_start
     }
@@ -81,21 +83,22 @@ impl LogView {
         self.0.local_start
     }
 
-    /// Offset behind the last record.
+    /// Returns the offset after the last record.
     pub fn end(&self) -> Offset {
         self.0.end
     }
 
-    /// How often the log had been cut at its end, since it was opened, when the view was taken: two views of one number
-    /// have the same records wherever both have any.
+    /// Returns the number of truncations between opening the log and taking this view. Two views of
+    /// the same generation have the same records wherever they overlap.
     pub fn generation(&self) -> u64 {
         self.0.generation
     }
 
-    /// Whole batches from the one that holds `from`, below `limit` (batches that begin at or above it are left out), at
-    /// most `bytes_max` but at least one batch; nothing if `from` is the limit or the end. Every batch is verified by
-    /// CRC and context. What lies below the local start, or was dropped since the view was taken, is
-    /// [`LogError::NotLocal`]. Blocking.
+    /// Reads whole batches, starting with the one that contains `from` and omitting those that
+    /// start at or above `limit`. Returns at most `bytes_max`, but at least one batch, or nothing
+    /// if `from` is at the limit or the end. Every batch is verified against its CRC and context.
+    /// Fails with [`LogError::NotLocal`] for data below the local start, or dropped since the view
+    /// was taken. Blocking.
     pub fn read(
         &self,
         from: Offset,
@@ -118,9 +121,9 @@ impl LogView {
         view.read(from, limit, bytes_max)
     }
 
-    /// The same from memory alone, at once: for threads that serve others and must not wait. `None` if the disk would have
-    /// to be asked, if `from` is not within the last [`READ_NOW_BYTES_MAX`] bytes, or if anything is wrong:
-    /// [`LogView::read`] tells then.
+    /// Non-blocking read from the page cache, for threads that must not wait. Returns `None` if the
+    /// read needs the disk, if `from` is not within the last [`READ_NOW_BYTES_MAX`] bytes, or on
+    /// any error. The caller then falls back to [`LogView::read`].
     pub fn read_now(&self, from: Offset, limit: Offset, bytes_max: usize) -> Option<ReadSlice> {
         let view = &*self.0;
         if from < view.local_start || from >= limit.min(view.end) {
@@ -129,8 +132,8 @@ impl LogView {
         view.part_of(from).ok()?.read_now(from, limit, bytes_max)
     }
 
-    /// The same from within a sealed segment that is on its way to the tier, of which the front may lie below the log
-    /// start and the local start: objects hold whole segments.
+    /// Like [`LogView::read`], for uploading a sealed segment. `from` may be below the log start
+    /// and the local start, because objects hold whole segments.
     pub fn read_sealed(
         &self,
         from: Offset,
@@ -142,7 +145,7 @@ impl LogView {
         view.read(from, limit.min(view.end), bytes_max)
     }
 
-    /// As [`Log::copy_start`].
+    /// See [`Log::copy_start`].
     pub fn copy_start(&self) -> Offset {
         let view = &*self.0;
         let mut segments = view.segments.iter();
@@ -151,17 +154,20 @@ impl LogView {
         first.map_or(view.local_start, |segment| segment.base_offset())
     }
 
-    /// A time that no record below `end` was appended after, in milliseconds since 1970; `None` if that is not known.
+    /// Returns an upper bound on the append time of the records below `end`, in milliseconds since
+    /// the Unix epoch, or `None` if unknown.
     pub fn latest_append_ms(&self, end: Offset) -> Option<i64> {
         self.0.append_times.latest_below(end)
     }
 
-    /// The producer state that a copy begins with, for [`Log::begin_anew`]; empty if there is no snapshot. Blocking.
+    /// Returns the producer state at the copy start, for [`Log::begin_anew`]. Empty if there is no
+    /// snapshot. Blocking.
     pub fn copy_producers(&self) -> Result<Vec<u8>, LogError> {
         let (disk, key, start) = (&*self.0.env.disk, self.0.key, self.copy_start());
         let dir = files::partition_dir(key);
         let names = Names::of(disk.list(&dir).map_err(LogError::io("list", &dir))?);
-        // Only the newest snapshots are kept. What a later one has forgotten, the copy would forget by then too.
+        // Only the newest snapshots are kept. Any producer evicted from a later snapshot would be
+        // evicted from the copy by then too.
         for at in names.producers.into_iter().filter(|at| *at >= start) {
             let bytes = files::read_small(disk, &files::at_offset(key, at, PRODUCERS))?;
             if let Some(producers) = bytes.and_then(|bytes| Producers::decode(&bytes)) {
@@ -171,7 +177,8 @@ impl LogView {
         Ok(Vec::new())
     }
 
-    /// As [`LogView::read`], for whoever copies the log: from [`LogView::copy_start`] to the end.
+    /// Like [`LogView::read`], for replication: allows offsets from [`LogView::copy_start`] to the
+    /// end.
     pub fn read_copy(&self, from: Offset, bytes_max: usize) -> Result<ReadSlice, LogError> {
         let view = &*self.0;
         if from >= view.local_start {
@@ -188,24 +195,24 @@ impl LogView {
         !self.0.shared.damaged().is_empty()
     }
 
-    /// The last epoch that began; `None` if nothing was ever written.
+    /// Returns the last leader epoch, or `None` if nothing was ever written.
     pub fn last_epoch(&self) -> Option<LeaderEpoch> {
         self.0.epochs.last()
     }
 
-    /// The largest epoch at or below `epoch`, and the offset at which its records end: what a reader that knows another
-    /// history compares its place with. `None` if all epochs are later.
+    /// Returns the largest epoch at or below `epoch` and its end offset, with which a reader can
+    /// detect divergence. Returns `None` if all epochs are higher.
     pub fn epoch_end(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         self.0.epochs.end_of(epoch, self.0.end)
     }
 
-    /// Where the first epoch that the log remembers began; the end if there is none.
+    /// Returns the start offset of the first known epoch, or the log end if there is none.
     pub fn epochs_start(&self) -> Offset {
         self.0.epochs.start().unwrap_or(self.0.end)
     }
 
-    /// The latest time of the records in the batch that holds `offset`, by its header alone; `None` if it is not on the
-    /// disk, or cannot be read. Blocking.
+    /// Returns the maximum timestamp of the batch that contains `offset`, according to its header.
+    /// Returns `None` if the batch is not local or is unreadable. Blocking.
     pub fn time_of(&self, offset: Offset) -> Option<i64> {
         let view = &*self.0;
         if offset < view.local_start || offset >= view.end {
@@ -214,10 +221,11 @@ impl LogView {
         view.part_of(offset).ok()?.time_of(offset)
     }
 
-    /// First record at or after the local start with timestamp >= `timestamp_ms`, below `limit`: its offset and its
-    /// timestamp. Opens only batches that may hold it, one at a time, each within `decoded_bytes_max`. Damaged batches are
-    /// passed over. The tier is not looked at; [`LogError::NotLocal`] if a segment was dropped meanwhile: ask a new view,
-    /// and the tier before it.
+    /// Returns the offset and timestamp of the first record between the local start and `limit`
+    /// whose timestamp is at least `timestamp_ms`. Decodes only candidate batches, one at a time
+    /// and each within `decoded_bytes_max`, and skips damaged ones. Does not search the tier. Fails
+    /// with [`LogError::NotLocal`] if a segment was dropped meanwhile: retry with the tier first,
+    /// then a new view.
     pub fn find_time(
         &self,
         timestamp_ms: i64,
@@ -267,12 +275,14 @@ impl Snapshot {
         }
     }
 
-    /// Whether the log was cut since: what looks like damage may be other records.
+    /// Returns whether the log was truncated after the view was taken. Apparent damage may then
+    /// just be different records.
     fn is_stale(&self) -> bool {
         self.shared.generation.load(Ordering::Acquire) != self.generation
     }
 
-    /// What a failure means: a segment that was deleted or dropped under the reader is no loss.
+    /// Reclassifies an error: a segment that was deleted or dropped during the read is not data
+    /// loss.
     fn explain(&self, error: LogError, asked: Offset) -> LogError {
         let is_gone = match &error {
             LogError::DataLoss { .. } => true,
@@ -317,13 +327,13 @@ impl Snapshot {
         let part = later.checked_sub(1).and_then(|at| self.part(at));
         let part = part.ok_or_else(|| self.out_of_range(offset))?;
         match self.segments.get(later) {
-            // Between two segments: one that was there is missing.
+            // The offset is in a gap between two segments, so a segment is missing.
             Some(next) if part.end <= offset => Err(self.damaged(part.end..next.base_offset())),
             _ => Ok(part),
         }
     }
 
-    /// Remembers damage and makes it an error. What lies below the local start is no loss.
+    /// Records a damaged range and returns its error. Offsets below the local start are not a loss.
     fn damaged(&self, range: Range<Offset>) -> LogError {
         let local_start = self.local_start.max(self.shared.durable().local);
         let range = range.start.max(local_start)..range.end;
@@ -334,7 +344,7 @@ impl Snapshot {
     }
 }
 
-/// One segment as far as the view reaches.
+/// One segment, limited to the extent of the view.
 struct Part<'a> {
     view: &'a Snapshot,
     segment: &'a Segment,
@@ -364,7 +374,7 @@ impl<'a> Part<'a> {
         ChunkReader::new(Arc::clone(file), path, self.size_bytes).chunk_bytes(chunk_bytes)
     }
 
-    /// Whether the file is gone though nobody deleted it.
+    /// Returns whether the file is missing although the log did not delete it.
     fn is_lost(&self, error: &io::Error) -> bool {
         error.kind() == io::ErrorKind::NotFound
             && self.end > self.view.shared.durable().local
@@ -373,7 +383,7 @@ impl<'a> Part<'a> {
 
     fn read(&self, from: Offset, limit: Offset, bytes_max: usize) -> Result<ReadSlice, LogError> {
         let (view, segment) = (self.view, self.segment);
-        // The file first: one that is gone is not an index to rebuild.
+        // Open the file first, so that a missing segment does not trigger an index rebuild.
         let file = self.file()?;
         let place = segment.locate(&view.env, &view.epochs, from)?;
         let next = place
@@ -402,7 +412,7 @@ impl<'a> Part<'a> {
         let mut reader = self.reader(&file, READ_NOW_BYTES_MAX).memory_only();
         let first = self.skip_to(&mut reader, place, from).ok()??;
         let mut slice = self.collect(&mut reader, first, limit, bytes_max).ok()??;
-        // What was read beside it must not stay in memory with it.
+        // Copy, so that the slice does not keep the whole chunk in memory.
         slice.bytes = Bytes::copy_from_slice(&slice.bytes);
         Some(slice)
     }
@@ -417,7 +427,8 @@ impl<'a> Part<'a> {
         Some(header.max_timestamp_ms.max(header.base_timestamp_ms))
     }
 
-    /// Position and base offset of the batch that holds `from`, by headers alone; `None` if one of them does not fit.
+    /// Returns the position and base offset of the batch that contains `from`, reading only
+    /// headers. Returns `None` on an invalid header.
     fn skip_to(
         &self,
         reader: &mut ChunkReader,
@@ -439,7 +450,7 @@ impl<'a> Part<'a> {
         Ok(None)
     }
 
-    /// Sound batches from `first` on; `None` if there is not one.
+    /// Reads valid batches starting at `first`. Returns `None` if the first is invalid.
     fn collect(
         &self,
         reader: &mut ChunkReader,
@@ -469,7 +480,7 @@ impl<'a> Part<'a> {
         }))
     }
 
-    /// Looks for the batch that holds `from` the slow way: every batch verified, damage stepped over.
+    /// Slow path to find the batch that contains `from`: verifies every batch and skips damage.
     fn search(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -491,8 +502,8 @@ impl<'a> Part<'a> {
         }
     }
 
-    /// A walk from `place`, or from the segment's beginning if no sound batch and no known damage is there: an index
-    /// must never be believed over the log.
+    /// Returns a scanner at the indexed position. If neither a valid batch nor known damage is
+    /// there, starts at the segment's start instead: an index is never trusted over the log.
     fn walk(&self, file: &Arc<dyn DiskFile>, place: Place) -> Result<Walk<'a>, LogError> {
         let walk = |place: Place| {
             let reader = self.reader(file, SCAN_CHUNK_BYTES);
@@ -520,7 +531,7 @@ impl<'a> Part<'a> {
                 begin..self.end
             }
         };
-        // For its side effect: the range is remembered.
+        // Called only to record the range.
         let _ = self.view.damaged(range.clone());
         Ok(Sound::Damage(range))
     }
@@ -562,5 +573,5 @@ enum Sound {
     End,
 }
 
-/// Most that one read takes into memory: the largest batch, and the way to it.
+/// Maximum bytes per read: the largest batch, plus the distance to it from its index entry.
 const READ_BYTES_MAX: usize = 2 * BATCH_BYTES_MAX;

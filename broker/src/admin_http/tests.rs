@@ -44,7 +44,7 @@ async fn start_with_timeout(connection_timeout: Duration) -> Server {
     }
 }
 
-/// Status and body.
+/// Returns the status code and body.
 async fn get(server: &Server, path: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(server.address).await.unwrap();
     let request = format!("GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
@@ -98,7 +98,7 @@ async fn a_client_that_says_nothing_does_not_hold_up_the_stop() {
     let server = start().await;
     let mut silent = TcpStream::connect(server.address).await.unwrap();
     silent.write_all(b"GET /metr").await.unwrap();
-    // The server has taken the connection once it answers a later one.
+    // Once the server responds to a later connection, it has accepted this one.
     get(&server, "/livez").await;
     let begun = Instant::now();
     server.stop.send(()).unwrap();

@@ -1,4 +1,4 @@
-//! The tables of settings in docs/reference/configuration.md.
+//! Checks the settings tables in docs/reference/configuration.md.
 
 use std::fmt::Write as _;
 

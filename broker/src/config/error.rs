@@ -1,80 +1,70 @@
-//! Why the settings were refused.
+//! Configuration errors.
 
 use super::origin::Origin;
 
-/// Why the settings were refused. Each message says what, where, and what to write instead.
+/// An invalid configuration. Each message names the problem, its location and the fix.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ConfigError {
     /// The configuration file cannot be read.
     #[error("cannot read the configuration file {path}: {reason}")]
     Unreadable {
-        /// The file as it was named.
+        /// The path as given.
         path: String,
-        /// What the system says.
+        /// The OS error.
         reason: String,
     },
     /// The configuration file is not YAML, or not a mapping of settings.
     #[error("{path} is not a valid configuration file: {reason}")]
     Malformed {
-        /// The file as it was named.
+        /// The path as given.
         path: String,
-        /// What is wrong, with the place if it is known.
+        /// The problem, with its location if known.
         reason: String,
     },
-    /// A variable of ours whose value is not Unicode.
+    /// A `HEADWATER_*` variable whose value is not valid Unicode.
     #[error("variable {variable} is not Unicode; write the value in a configuration file")]
     NotUnicode {
-        /// Its name.
         variable: String,
     },
-    /// A name that is no setting.
+    /// An unknown setting name.
     #[error(
         "{origin}{}is not a setting; did you mean {nearest}? \
          `headwater-broker --print-config` lists all of them",
-        said(name, origin)
+        name_clause(name, origin)
     )]
     UnknownKey {
-        /// The name as it was written.
         name: String,
-        /// Where it was written.
         origin: Origin,
-        /// The known name that is most like it, in the same spelling (key or variable).
+        /// The most similar known name, in the same form (key or variable).
         nearest: String,
     },
-    /// The same setting twice on one level.
+    /// The same setting appears twice in one layer.
     #[error("{key} is set twice: {first} and {second}")]
     Duplicate {
-        /// The setting.
         key: &'static str,
-        /// The first place.
         first: Origin,
-        /// The second place.
         second: Origin,
     },
-    /// A value that cannot be used.
+    /// An invalid value.
     #[error("{key}: {text:?} ({origin}) {problem}")]
     Value {
-        /// The setting.
         key: &'static str,
-        /// The value as it was written.
         text: String,
-        /// Where it was written.
         origin: Origin,
-        /// What is wrong with it and what to write instead.
+        /// The problem and its fix.
         problem: String,
     },
-    /// Two values that cannot be used together.
+    /// Two values that conflict.
     #[error("{key} ({origin}) {problem}")]
     Conflict {
         /// The setting to change first.
         key: &'static str,
-        /// Where it was written.
         origin: Origin,
-        /// Which other setting it clashes with, and what to write instead.
+        /// The conflicting setting and the fix.
         problem: String,
     },
-    /// The memory of this machine cannot be told.
+    /// The machine's memory size cannot be determined.
     #[error("cannot determine this machine's memory: {0}; is /proc mounted?")]
     MachineMemory(std::io::Error),
     /// The memory limit is too small for the other settings.
@@ -82,7 +72,8 @@ pub enum ConfigError {
     Memory(#[from] crate::memory::TooSmall),
 }
 
-/// A variable is its own place; in a file or a flag the name is said besides.
+/// Returns the text after the origin in an unknown-key message. A variable's origin already
+/// contains the name; a file's or flag's does not.
 fn said(name: &str, origin: &Origin) -> String {
     match origin {
         Origin::Variable(_) => " ".to_owned(),

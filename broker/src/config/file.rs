@@ -1,4 +1,4 @@
-//! The configuration file: YAML flattened to `section.key` with the line of each.
+//! Flattens the YAML configuration file into `section.key` entries with line numbers.
 
 use serde_yaml::Value;
 
@@ -7,15 +7,15 @@ use super::error::ConfigError;
 /// One scalar of the file.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Entry {
-    /// `section.key`, as it stands in the file.
+    /// `section.key`, as written in the file.
     pub(super) name: String,
     /// The value as text.
     pub(super) text: String,
-    /// Line in the file, counted from one, if it could be told.
+    /// One-based line number, if known.
     pub(super) line: Option<usize>,
 }
 
-/// Every scalar of the YAML text of the file `path`. Keys without a value are left out.
+/// Returns every scalar in `yaml`, the contents of the file `path`. Omits keys without a value.
 pub(super) fn entries(path: &str, yaml: &str) -> Result<Vec<Entry>, ConfigError> {
     let malformed = |reason: String| ConfigError::Malformed {
         path: path.to_owned(),
@@ -40,7 +40,7 @@ pub(super) fn entries(path: &str, yaml: &str) -> Result<Vec<Entry>, ConfigError>
     Ok(found.into_iter().map(located).collect())
 }
 
-/// Walks mappings; `path` is where we are.
+/// Recursively collects the scalars of nested mappings. `path` is the current key path.
 fn flatten(
     value: &Value,
     path: &mut Vec<String>,
@@ -74,7 +74,7 @@ fn flatten(
     Ok(())
 }
 
-/// What a scalar without quotes reads as.
+/// Returns the text that an unquoted YAML scalar parses to.
 pub(super) fn plain_text(yaml: &str) -> Option<String> {
     scalar(&serde_yaml::from_str(yaml).ok()?)
 }
@@ -88,8 +88,8 @@ fn scalar(value: &Value) -> Option<String> {
     }
 }
 
-/// The line of a key in block style; for a key inside braces, the line of the last key of its path
-/// that has one to itself.
+/// Returns the line of a block-style key. For a key in a flow mapping, returns the line of its
+/// nearest block-style ancestor.
 fn line_of(yaml: &str, path: &[String]) -> Option<usize> {
     let mut lines: Vec<(usize, &str)> = (1..).zip(yaml.lines()).collect();
     lines.retain(|(_, line)| {

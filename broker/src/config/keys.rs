@@ -1,4 +1,4 @@
-//! The table of settings: every key, its default, its range, and what it means.
+//! The table of settings: every key with its default, range and help text.
 
 use std::sync::LazyLock;
 
@@ -10,18 +10,20 @@ use crate::limits::{GIB, KIB, MIB, SHARDS_MAX, TIB};
 /// One setting.
 #[derive(Clone, Copy, Debug)]
 pub struct Key {
-    /// Its name: `section.key`, or a key of the top level.
+    /// `section.key`, or a top-level key.
     pub name: &'static str,
-    /// The value when nobody sets it, as it would be written.
+    /// The default value, as it would be written in the file.
     pub default: &'static str,
-    /// What may be written, and also `auto` where that is the default; `None`: text, of which the help says more.
+    /// The allowed values, in addition to `auto` if that is the default. `None` means free text,
+    /// described in `help`.
     pub form: Option<Form>,
-    /// What it means, in one or two sentences.
+    /// A description of one or two sentences.
     pub help: &'static str,
 }
 
 impl Key {
-    /// The variable that sets it: `topics.segment_bytes` is `HEADWATER_TOPICS_SEGMENT_BYTES`.
+    /// Returns the environment variable that sets this key: `topics.segment_bytes` is
+    /// `HEADWATER_TOPICS_SEGMENT_BYTES`.
     pub fn variable(&self) -> String {
         format!(
             "HEADWATER_{}",

@@ -3,12 +3,13 @@
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
-/// Parses the setting `log.level`.
+/// Validates the setting `log.level`.
 pub(super) fn check_level(text: &str) -> Result<String, String> {
     filter(text).map(|_| text.to_owned())
 }
 
-/// Libraries that log what is in the credentials they cannot read, at every level from `warn` on: they log nothing.
+/// Prefix of the libraries that log the content of unreadable credentials at `warn` and every more
+/// verbose level. Their logging is disabled.
 const SECRETIVE: &str = "reqsign";
 
 pub(crate) fn filter(text: &str) -> Result<EnvFilter, String> {
@@ -22,8 +23,8 @@ pub(crate) fn filter(text: &str) -> Result<EnvFilter, String> {
     }
     let problem = "is neither error, warn, info, debug or trace nor a list such as \
                    info,headwater_log=debug";
-    // A bare word that is no level would be taken for the name of a module, and silence the rest;
-    // an empty one would pass for a level.
+    // A bare word that is not a level would be parsed as a module name and silence everything else;
+    // an empty word would be accepted as a level.
     let known = |word: &str| {
         let is_level = || word.parse::<LevelFilter>().is_ok();
         word.contains('=') || (!word.is_empty() && is_level())

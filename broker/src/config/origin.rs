@@ -2,21 +2,18 @@
 
 use std::fmt;
 
-/// Where a value was written.
+/// The source of a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// Nowhere.
     Default,
     /// In the configuration file.
     File {
-        /// The file as it was named.
+        /// The path as given.
         path: String,
-        /// Line, counted from one, if it could be told.
+        /// One-based line number, if known.
         line: Option<usize>,
     },
-    /// In this variable of the environment.
     Variable(String),
-    /// By this flag.
     Flag(String),
 }
 

@@ -1,4 +1,4 @@
-//! From text to [`Settings`], once.
+//! Parses and validates raw text into [`Settings`].
 
 use std::net::SocketAddr;
 use std::num::NonZero;
@@ -22,22 +22,21 @@ use crate::limits::{
 };
 use crate::memory::{LimitSource, MemoryLimit, MemorySplit, Needs};
 
-/// What settings with the value `auto` are taken from.
+/// Properties of the host, from which `auto` values are derived.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Machine {
     /// Cores that this process may use.
     pub cores: usize,
-    /// The host's name.
     pub host_name: String,
-    /// The memory limit that was found.
+    /// The detected memory limit.
     pub memory: MemoryLimit,
 }
 
 impl Machine {
-    /// The machine that this process runs on.
+    /// Detects the properties of this host.
     ///
     /// # Errors
-    /// When the memory of the machine cannot be told.
+    /// If the machine's memory size cannot be determined.
     pub fn this() -> Result<Machine, ConfigError> {
         let memory = MemoryLimit::detect(Path::new("/")).map_err(ConfigError::MachineMemory)?;
         Ok(Machine {
@@ -52,10 +51,10 @@ impl Machine {
 }
 
 impl Settings {
-    /// Parses every value and checks those that must agree.
+    /// Parses every value and checks the constraints between them.
     ///
     /// # Errors
-    /// The first value that cannot be used, or a memory limit that is too small for the rest.
+    /// The first invalid value, or a memory limit that is too small for the other settings.
     pub fn parse(raw: &RawConfig, machine: &Machine) -> Result<Settings, ConfigError> {
         let reader = Reader { raw };
         let disk_guard = disk_guard(&reader)?;
@@ -123,12 +122,14 @@ impl Settings {
         })
     }
 
-    /// Settings for a broker inside another program: defaults, with these keys set. Neither a file
-    /// nor variables are read.
+    /// Returns the settings for an embedded broker: the defaults, overridden by `values`. Reads
+    /// neither
+    /// a file nor environment variables.
     ///
     /// # Errors
-    /// As [`RawConfig::read`] and [`Settings::parse`]; also when this machine's memory cannot be
-    /// told.
+    /// As for [`RawConfig::read`] and [`Settings::parse`], or if the machine's memory size cannot
+    /// be
+    /// determined.
     pub fn embedded(values: &[(&str, &str)]) -> Result<Settings, ConfigError> {
         let owned = |(key, text): &(&str, &str)| {
             (
@@ -145,8 +146,8 @@ impl Settings {
     }
 }
 
-/// Where nobody says anything Kafka's port is listened on beside our own. Whoever has moved that one, for another broker
-/// on the machine perhaps, chooses this one too.
+/// By default, listens on Kafka's port if the client port is the default one. A user who changed
+/// the client port, perhaps to run a second broker on the host, must choose the Kafka port too.
 fn kafka(reader: &Reader<'_>) -> Result<KafkaListen, ConfigError> {
     let client = reader.text("listen.client", value::socket_address)?;
     reader.text("listen.kafka", |text| match text {
@@ -196,7 +197,7 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
     for setting in TOPIC_SETTINGS {
         if let Some(key) = setting.key {
             let set = given.set(setting, reader.number(key)?);
-            set.expect("what is in the range of the table is a value of the setting");
+            set.expect("a value within the table's range is valid for the setting");
         }
     }
     let config = given.effective(&EffectiveConfig::default());
@@ -272,7 +273,7 @@ fn optional_path(text: &str) -> Result<Option<PathBuf>, String> {
     (text != "none").then(|| expand_home(text)).transpose()
 }
 
-/// Reads keys by name in the form that the table gives them.
+/// Reads keys by name and parses them in the form that the table specifies.
 struct Reader<'a> {
     raw: &'a RawConfig,
 }
@@ -319,10 +320,10 @@ impl Reader<'_> {
 
     fn in_range<T: TryFrom<i64>>(&self, name: &str, text: &str) -> Result<T, String> {
         let form = self.raw.get(name).0.form;
-        let form = form.expect("what is read as a number has a form in the table");
+        let form = form.expect("every numeric key has a form in the table");
         let (least, most) = form.range();
         let number = form.read(text)?;
-        // Below 0 is only what has no bound.
+        // A negative number only ever means unlimited.
         let counted = u64::try_from(number).ok();
         let is_allowed = counted.is_none_or(|number| (least..=most).contains(&number));
         let number = T::try_from(number).ok().filter(|_| is_allowed);

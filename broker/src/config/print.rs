@@ -1,4 +1,4 @@
-//! `--print-config`: the resulting YAML, with where each value came from.
+//! `--print-config`: prints the effective configuration as YAML, with the origin of each value.
 
 use std::fmt::Write as _;
 
@@ -8,8 +8,8 @@ use super::file::plain_text;
 use super::raw::RawConfig;
 use super::settings::Settings;
 
-/// The settings as a configuration file that gives them again, a comment behind each value saying
-/// where it came from, and the division of the memory at the end.
+/// Formats the settings as an equivalent configuration file. A trailing comment gives each value's
+/// origin, and the memory split follows at the end.
 pub fn print(raw: &RawConfig, settings: &Settings) -> String {
     let mut out = String::new();
     let mut section_before = "";
@@ -45,7 +45,7 @@ pub fn print(raw: &RawConfig, settings: &Settings) -> String {
     out
 }
 
-/// What `auto` came to.
+/// Formats the value that `auto` resolved to.
 fn automatic(name: &str, settings: &Settings) -> String {
     match name {
         "node_name" => format!(": {}", settings.node_name),
@@ -55,7 +55,7 @@ fn automatic(name: &str, settings: &Settings) -> String {
     }
 }
 
-/// A YAML scalar that reads back as the same text.
+/// Formats a YAML scalar that parses back to the same text.
 fn scalar(text: &str) -> String {
     let harmless = |c: char| c.is_ascii_alphanumeric() || "./_-,=:+".contains(c);
     if text.chars().all(harmless) && plain_text(text).as_deref() == Some(text) {

@@ -1,4 +1,4 @@
-//! The winning text of every key, and where it was written.
+//! The effective text of every key, and its origin.
 
 use std::collections::HashMap;
 
@@ -9,8 +9,8 @@ use super::file;
 use super::keys::{KEYS, Key};
 use super::origin::Origin;
 
-/// Variables that begin like ours and belong to the command-line client, or name the
-/// configuration file itself.
+/// `HEADWATER_*` variables that are not settings: they belong to the CLI or name the configuration
+/// file.
 const OTHER_VARIABLES: [&str; 7] = [
     "HEADWATER_CONFIG",
     "HEADWATER_CONTEXTS",
@@ -21,30 +21,30 @@ const OTHER_VARIABLES: [&str; 7] = [
     "HEADWATER_OUTPUT",
 ];
 
-/// Where values come from, lowest first.
+/// The sources of values, in increasing precedence.
 #[derive(Clone, Debug, Default)]
 pub struct Layers {
-    /// The configuration file: its name and its text.
+    /// Path and contents of the configuration file.
     pub file: Option<(String, String)>,
-    /// Variables of the environment. Only names that begin with `HEADWATER_` are looked at, and
-    /// an empty value counts as not set.
+    /// Environment variables. Only names that start with `HEADWATER_` are used, and an empty value
+    /// counts as unset.
     pub variables: Vec<(String, String)>,
-    /// Flags: the key they set, how they were written, and the value. Later ones win.
+    /// Flags as (key, flag as written, value). Later flags override earlier ones.
     pub flags: Vec<(String, String, String)>,
 }
 
-/// The winning text of every key.
+/// The effective text of every key.
 #[derive(Clone, Debug)]
 pub struct RawConfig {
-    /// In the order of [`KEYS`], one for each.
+    /// One entry per key, in the order of [`KEYS`].
     values: Vec<(String, Origin)>,
 }
 
 impl RawConfig {
-    /// Lays the layers over the defaults.
+    /// Applies the layers on top of the defaults.
     ///
     /// # Errors
-    /// A file that is not YAML, a name that is no setting, or a key that is twice in the file.
+    /// If the file is not YAML, a name is unknown, or the file sets a key twice.
     pub fn read(layers: &Layers) -> Result<RawConfig, ConfigError> {
         let defaults = KEYS
             .iter()
@@ -135,15 +135,16 @@ fn index_of(name: &str) -> Option<usize> {
     KEYS.iter().position(|key| key.name == name)
 }
 
-/// Variables that others put there: the client's, those of this repository's tests, and those that Kubernetes sets in
-/// every pod for a Service whose name begins with `headwater` (`HEADWATER_PORT_7650_TCP_ADDR`,
-/// `HEADWATER_BROKERS_SERVICE_HOST`).
+/// Returns whether a variable belongs to something else: the CLI, this repository's tests, or
+/// Kubernetes, which sets variables in every pod for each Service whose name starts with
+/// `headwater` (`HEADWATER_PORT_7650_TCP_ADDR`, `HEADWATER_BROKERS_SERVICE_HOST`).
 fn is_foreign(name: &str, text: &str) -> bool {
     OTHER_VARIABLES.contains(&name)
         || name.starts_with("HEADWATER_E2E")
         || name.ends_with("_SERVICE_HOST")
         || name.contains("_SERVICE_PORT")
-        // An address such as tcp://10.0.0.1:7650. A mere number was meant for us.
+        // Kubernetes sets an address such as tcp://10.0.0.1:7650. A plain number was meant as a
+        // setting.
         || (name.ends_with("_PORT") && text.contains("://"))
         || name.split_once("_PORT_").is_some_and(|(_, rest)| {
             rest.starts_with(|c: char| c.is_ascii_digit())
@@ -172,8 +173,8 @@ fn unknown_variable(name: &str) -> ConfigError {
     }
 }
 
-/// The most similar candidate: one with the same last part if there is one (the right key under a
-/// wrong section), else by Jaro-Winkler, which prefers the same section.
+/// Returns the most similar candidate. Prefers one with the same last component (the right key in
+/// the wrong section), then ranks by Jaro-Winkler similarity, which favours the same section.
 fn nearest(name: &str, candidates: impl Iterator<Item = String>) -> String {
     let last_part = |name: &str| name.rsplit_once('.').map(|(_, key)| key.to_owned());
     let similarity = |candidate: &String| {

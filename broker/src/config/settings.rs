@@ -1,4 +1,4 @@
-//! What the broker runs with. Every value here was parsed and found in range.
+//! The broker's typed settings. Every value has been parsed and range-checked.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -16,86 +16,80 @@ pub use crate::tier::settings::Tier;
 pub struct Settings {
     /// Directory with everything this broker stores.
     pub data_dir: PathBuf,
-    /// Name for people, in logs and in `ListBrokers`. Never identity.
+    /// Display name in logs and `ListBrokers`. Never used as an identity.
     pub node_name: String,
-    /// What it shares with brokers that fail together with it; empty if that is not known.
+    /// The broker's failure domain; empty if unknown.
     pub rack: String,
-    /// Form a new cluster if the data directory belongs to none.
+    /// Whether to create a new cluster if the data directory belongs to none.
     pub form: bool,
-    /// Internal addresses of brokers whose cluster an empty data directory joins.
+    /// Internal addresses of the cluster to join if the data directory is empty.
     pub join: Vec<String>,
-    /// Namespace of a topic name that has none.
+    /// Namespace for topic names without one.
     pub default_namespace: String,
-    /// How long a graceful stop may take before connections are cut.
+    /// Time allowed for a graceful shutdown before connections are closed.
     pub shutdown_grace: Duration,
-    /// How long a broker that was told to stop goes on serving, no longer ready.
+    /// Time that a stopping broker keeps serving while it reports not ready.
     pub shutdown_delay: Duration,
-    /// Addresses.
     pub listen: Listen,
-    /// File with the secret of the cluster; without it there is no internal listener.
+    /// File with the cluster secret. Without it, the internal listener is disabled.
     pub internal_secret_file: Option<PathBuf>,
-    /// Storage threads and files.
     pub storage: Storage,
-    /// When the disk counts as full.
     pub disk_guard: DiskGuard,
-    /// What a topic has when its creator says nothing.
     pub topics: TopicDefaults,
     /// Object storage for sealed segments; `None` keeps everything on the disk.
     pub tier: Option<Tier>,
-    /// How long the offsets of a group without members are kept.
+    /// Retention time for the offsets of an empty group.
     pub offsets_retention: Duration,
-    /// How long the first members of a classic group wait for others.
+    /// Time that a new classic group waits for more members before its first rebalance.
     pub first_rebalance_delay: Duration,
     /// Whether the broker takes back the partitions whose preferred leader it is.
     pub reclaim_leadership: bool,
-    /// Rate limit for the backlog that it sends to the new replicas of moves.
+    /// Rate limit for sending existing records to the new replicas of moves.
     pub move_bytes_per_second: u64,
     /// Whether the records of produced batches are checked.
     pub validate_batches: bool,
-    /// Bounds on what clients can ask for.
+    /// Limits on client requests.
     pub limits: Limits,
-    /// The memory limit, divided.
+    /// The memory limit and its split among components.
     pub memory: MemorySplit,
-    /// What is logged and how.
     pub logging: Logging,
 }
 
-/// Addresses.
+/// Listen and advertised addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listen {
-    /// gRPC for clients. Port 0 takes a free one.
+    /// gRPC for clients. Port 0 picks a free port.
     pub client: SocketAddr,
-    /// gRPC for other brokers and the operator. Port 0 takes a free one.
+    /// gRPC for other brokers and the operator. Port 0 picks a free port.
     pub internal: SocketAddr,
-    /// Metrics and health. Port 0 takes a free one.
+    /// Metrics and health checks. Port 0 picks a free port.
     pub http: SocketAddr,
-    /// `host:port` that clients are told, if it is not the address that is listened on.
+    /// `host:port` advertised to clients, if it differs from the listen address.
     pub advertised: Option<String>,
-    /// Kafka's protocol for clients.
+    /// The Kafka protocol listener.
     pub kafka: KafkaListen,
-    /// `host:port` that Kafka clients are told, if it does not follow from how each of them has come.
+    /// `host:port` advertised to Kafka clients; `None` derives it from each client's connection.
     pub kafka_advertised: Option<String>,
-    /// Which brokers Kafka clients are told of; `None` goes by how each of them has come.
+    /// The brokers advertised to Kafka clients; `None` decides per connection.
     pub kafka_brokers: Option<KafkaBrokers>,
 }
 
-/// Which brokers Kafka clients are told of.
+/// The set of brokers advertised to Kafka clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KafkaBrokers {
-    /// Every one: they connect to the leaders.
+    /// All brokers: clients connect to the leaders directly.
     All,
-    /// The one that they reach: it hands on what others lead.
+    /// Only the broker that the client reached, which forwards requests to the other leaders.
     One,
 }
 
-/// Where Kafka clients connect.
+/// The address of the Kafka listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KafkaListen {
-    /// Nowhere.
     Off,
-    /// Here, unless somebody else listens there.
+    /// Listen on this address, unless it is already in use.
     IfFree(SocketAddr),
-    /// Here. Port 0 takes a free one.
+    /// Listen on this address. Port 0 picks a free port.
     At(SocketAddr),
 }
 
@@ -104,31 +98,32 @@ pub enum KafkaListen {
 pub struct Storage {
     /// Threads that own partitions; 1 to [`crate::limits::SHARDS_MAX`].
     pub shards: usize,
-    /// Segment files open at once.
+    /// Maximum number of open segment files.
     pub open_files_max: usize,
     /// A partition of durability `replicated` is synced at most this long after its first
     /// unsynced byte.
     pub background_sync_interval: Duration,
-    /// How often retention looks at every partition.
+    /// Interval between retention checks of all partitions.
     pub retention_check_interval: Duration,
-    /// Size of a journal's block on a large disk; always [`crate::limits::JOURNAL_BLOCK_BYTES_MAX`], but for tests.
+    /// Journal block size on a large disk. Always [`crate::limits::JOURNAL_BLOCK_BYTES_MAX`],
+    /// except in tests.
     pub journal_block_bytes_max: u64,
 }
 
-/// When the disk counts as full. `low_water_bytes < high_water_bytes`; what is `None` follows from the size of the
-/// disk and the other mark.
+/// Thresholds for treating the disk as full, with `low_water_bytes < high_water_bytes`. A `None` is
+/// derived from the disk size and the other watermark.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskGuard {
-    /// Size of the file that keeps room for metadata, groups and deletes; 0 keeps none.
+    /// Size of the file that reserves space for metadata, groups and deletions; 0 disables it.
     pub reserve_bytes: Option<u64>,
-    /// With less free space than this, produce is refused with STORAGE_FULL.
+    /// With less free space than this, produce is rejected with STORAGE_FULL.
     pub low_water_bytes: Option<u64>,
     /// Produce is accepted again once this much is free.
     pub high_water_bytes: Option<u64>,
 }
 
 impl DiskGuard {
-    /// The marks on a disk of that size.
+    /// Resolves the thresholds for a disk of the given size.
     pub fn limits(&self, disk_bytes: u64) -> GuardLimits {
         let half_of_high = self.high_water_bytes.unwrap_or(u64::MAX) / 2;
         let of_disk = disk_bytes / DISK_GUARD_DIVISOR / MIB * MIB;
@@ -143,24 +138,24 @@ impl DiskGuard {
     }
 }
 
-/// What a topic has when its creator says nothing.
+/// Defaults for settings that a topic does not specify.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicDefaults {
     /// Partitions of a topic created without a count.
     pub partitions: u32,
-    /// Create a topic that a Kafka client asks for.
+    /// Whether Kafka clients create topics on first use.
     pub auto_create: bool,
-    /// Everything else.
+    /// Defaults for all other topic settings.
     pub(super) config: EffectiveConfig,
 }
 
 impl TopicDefaults {
-    /// The settings of a topic that has none of its own.
+    /// Returns the settings of a topic without overrides.
     pub fn effective(&self) -> EffectiveConfig {
         self.config.clone()
     }
 
-    /// The same in the form that the metadata stores.
+    /// Returns the defaults in the form that the metadata stores.
     pub(crate) fn for_cluster(&self) -> headwater_core::metadata::TopicDefaults {
         headwater_core::metadata::TopicDefaults {
             partitions: self.partitions,
@@ -169,38 +164,36 @@ impl TopicDefaults {
     }
 }
 
-/// Bounds on what clients can ask for.
+/// Limits on client connections and requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Client connections at once; more are closed at once.
+    /// Maximum number of client connections. Further ones are closed immediately.
     pub connections_max: usize,
-    /// Streams (calls) at once on one connection.
+    /// Maximum concurrent streams (calls) per connection.
     pub streams_per_connection_max: u32,
-    /// The longest a fetch waits for records, whatever it asks.
+    /// Upper limit on the wait time of a fetch.
     pub fetch_wait_max: Duration,
-    /// The most bytes one fetch answers with, whatever it asks (one batch may exceed it).
+    /// Upper limit on the size of a fetch response. A single batch may exceed it.
     pub fetch_bytes_max: usize,
-    /// Bytes a ProduceStream may have sent that are not acknowledged.
+    /// Maximum unacknowledged bytes per `ProduceStream`.
     pub produce_stream_credit_bytes: usize,
-    /// Bytes a Subscribe may have been sent ahead of what it took.
+    /// Maximum bytes buffered per `Subscribe` stream ahead of the client.
     pub subscribe_buffer_bytes: usize,
-    /// Partitions on this broker, over all topics.
+    /// Maximum number of partitions on this broker, across all topics.
     pub partitions_max: usize,
 }
 
-/// Form of a log line.
+/// Format of log lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogFormat {
-    /// For people.
     Text,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 
-/// What is logged and how.
+/// Log format and level.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Logging {
-    /// Form of a line.
     pub format: LogFormat,
     /// A level, or directives such as `info,headwater_log=debug`.
     pub level: String,

@@ -150,7 +150,7 @@ fn every_way_to_write_a_value_is_understood() {
     assert_eq!(topics.retention_ms, Retention::Unbounded);
 }
 
-/// What is wrong with a file, as it is told.
+/// Asserts that a configuration file is rejected with `message`.
 fn check_refused(yaml: &str, message: &str) {
     let error = load(&layers(yaml, &[], &[])).expect_err(yaml);
     assert_eq!(error.to_string(), message, "of {yaml:?}");
@@ -423,7 +423,7 @@ fn the_printed_settings_read_back_as_the_same() {
     }
 }
 
-/// A value other than the default for every key; a key that nothing reads would not show.
+/// Sets a non-default value for every key, which detects keys that nothing reads.
 #[test]
 fn every_key_changes_the_settings() {
     let others = [
@@ -461,7 +461,7 @@ fn every_key_changes_the_settings() {
         ("tier.upload_concurrency", "7"),
     ];
     for key in KEYS.iter() {
-        // What a tier is like does not matter where there is none.
+        // Tier settings have no effect without `tier.url`.
         let base: &[(&str, &str)] = match key.name.strip_prefix("tier.") {
             Some("url") | None => &[],
             Some(_) => &[("tier.url", "fs:")],
@@ -471,7 +471,8 @@ fn every_key_changes_the_settings() {
             .iter()
             .find(|(name, _)| *name == key.name)
             .map(|(_, text)| *text);
-        // The others are plain numbers, sizes or times; seven of the least unit is none's default.
+        // The remaining keys are numbers, sizes or durations, and none has one of these values as
+        // its default.
         let text = other.unwrap_or(match key.default.chars().last() {
             Some('B') => "7MiB",
             Some('s' | 'm' | 'h' | 'd') => "7m",

@@ -1,10 +1,10 @@
-//! Values that are neither numbers nor words, as people write them: addresses and names.
+//! Parsers for addresses and names in settings.
 
 use std::net::SocketAddr;
 
 use headwater_core::limits::{NAMESPACE_BYTES_MAX, NODE_NAME_BYTES_MAX};
 
-/// An address to listen on.
+/// Parses an address to listen on.
 pub(super) fn socket_address(text: &str) -> Result<SocketAddr, String> {
     text.parse().map_err(|_| {
         "is not an address to listen on: write an IP address and a port, such as 0.0.0.0:7650"
@@ -12,7 +12,8 @@ pub(super) fn socket_address(text: &str) -> Result<SocketAddr, String> {
     })
 }
 
-/// `host:port` that clients can dial; kept as text, for the broker never resolves it.
+/// Validates a `host:port` for clients to dial. It stays text, because the broker never resolves
+/// it.
 pub(super) fn host_and_port(text: &str) -> Result<String, String> {
     let problem = || "is not host:port, such as broker-0.example.com:7650".to_owned();
     let (host, port) = text.rsplit_once(':').ok_or_else(problem)?;
@@ -24,7 +25,7 @@ pub(super) fn host_and_port(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Addresses, separated by commas, or `none`.
+/// Parses a comma-separated list of addresses, or `none`.
 pub(super) fn addresses(text: &str) -> Result<Vec<String>, String> {
     let none = text == "none";
     let listed = text.split(',').map(str::trim).filter(|_| !none);

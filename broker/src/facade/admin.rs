@@ -1,4 +1,4 @@
-//! Topics: create, look up, change, delete.
+//! Topic administration: create, describe, update and delete.
 
 use std::sync::Arc;
 
@@ -22,37 +22,37 @@ use crate::partition::shown::Published;
 pub struct TopicPlan {
     /// `name` or `namespace/name`.
     pub name: String,
-    /// `None` is the broker's default.
+    /// `None` selects the broker's default.
     pub partitions: Option<u32>,
-    /// `None` is the cluster's rule.
+    /// `None` selects the cluster's default.
     pub replication_factor: Option<u32>,
     /// The replicas of each partition. If it is empty, the cluster places them.
     pub assignments: Vec<Vec<BrokerId>>,
-    /// Settings that are not the defaults.
+    /// Settings that override the defaults.
     pub config: TopicConfig,
 }
 
-/// A change of a topic.
+/// An update of a topic.
 #[derive(Clone)]
 pub struct TopicChange {
     /// `name` or `namespace/name`.
     pub name: String,
-    /// Refuse unless it is this one; empty: whichever has the name.
+    /// Expected topic id. If empty, any topic with this name matches.
     pub topic_id: String,
-    /// Refuse unless the topic is at this revision.
+    /// Expected revision; the update is rejected if the topic has another.
     pub revision: Option<u64>,
     /// Grow to this many partitions.
     pub partitions: Option<u32>,
-    /// Hold each partition on so many brokers.
+    /// New number of replicas per partition.
     pub replication_factor: Option<u32>,
-    /// New values.
+    /// New values of the settings named in `settings`.
     pub config: TopicConfig,
     /// Names of the settings that change; those without a new value return to the default.
     pub settings: Vec<&'static str>,
 }
 
 impl Broker {
-    /// Creates a topic; its partitions can be written to when this returns.
+    /// Creates a topic. Its partitions are writable when this returns.
     pub async fn create_topic(
         &self,
         principal: &Principal,
@@ -81,7 +81,7 @@ impl Broker {
         self.change_topic(validate_only, create).await
     }
 
-    /// The partitions of a new topic that asks for no number.
+    /// Returns the partition count for a new topic that specifies none.
     pub fn default_partitions(&self) -> u32 {
         let own = self.settings.topics.partitions;
         self.image()
@@ -89,7 +89,8 @@ impl Broker {
             .map_or(own, |defaults| defaults.partitions)
     }
 
-    /// Changes a topic's settings or how many replicas it has, or grows it. Without a revision, concurrent changes all apply.
+    /// Updates a topic's settings, replication factor or partition count. Without an expected
+    /// revision, all concurrent updates apply.
     pub async fn update_topic(
         &self,
         principal: &Principal,
@@ -102,7 +103,8 @@ impl Broker {
         .await
     }
 
-    /// The same for a change that depends on the topic. `edit` runs again whenever another change came first.
+    /// Like `update_topic`, for an update that depends on the current topic. `edit` runs again
+    /// after each conflicting update.
     pub async fn edit_topic(
         &self,
         principal: &Principal,
@@ -126,7 +128,8 @@ impl Broker {
         }
         let wanted = change.partitions.unwrap_or_default() as usize;
         self.check_room(wanted.saturating_sub(topic.partitions.len()))?;
-        // Clusters of older brokers cannot change it, but may be told what it is.
+        // Clusters of older brokers cannot change the replication factor, but must accept its
+        // current value.
         let replication_factor = change
             .replication_factor
             .filter(|it| !topic.has_factor(*it));
@@ -183,7 +186,8 @@ impl Broker {
         self.change_topic(validate_only, update).await
     }
 
-    /// Whether other brokers reach all records of a topic that is to get new replicas.
+    /// Checks that other brokers can read all tiered records of a topic that is about to get new
+    /// replicas.
     pub(super) fn check_reach(&self, field: &str, topic: &Topic) -> Result<(), BrokerError> {
         if self.tier.as_ref().is_some_and(|tier| !tier.is_private) {
             return Ok(());
@@ -196,14 +200,15 @@ impl Broker {
             return Ok(());
         }
         let message = format!(
-            "topic {} has records in a tier that not all brokers reach, such as fs: in a data directory; stop the broker \
-             that has it, move its objects to a shared store under the same keys, and set tier.url on every broker",
+            "topic {} has records in a tier that not all brokers reach, such as fs: in a data \
+             directory; stop the broker that has it, move its objects to a shared store under \
+             the same keys, and set tier.url on every broker",
             topic.name
         );
         Err(BrokerError::invalid(field, message))
     }
 
-    /// Whether this broker may hold that many more partitions.
+    /// Checks that `added` more partitions stay within this broker's limit.
     fn check_room(&self, added: usize) -> Result<(), BrokerError> {
         let (present, max) = (self.registry.count(), self.settings.limits.partitions_max);
         if present + added <= max {
@@ -237,8 +242,9 @@ impl Broker {
         Ok(topic.clone())
     }
 
-    /// Builds a command from the image and proposes it, again if the topic changed in between. An error is never based on an
-    /// image that lacks earlier changes. Returns the command with its image, once partitions are open or closed.
+    /// Builds a command from the image and proposes it, retrying if the topic changed in between.
+    /// An error is never based on a stale image. Returns the command and the image it was built
+    /// from, once the partitions have been opened or closed.
     async fn submit(
         &self,
         validate_only: bool,
@@ -276,7 +282,8 @@ impl Broker {
         }
     }
 
-    /// Raises the feature level first if the command needs that, which rules out a return to an older version.
+    /// Proposes a command, first raising the feature level if the command requires it. Raising the
+    /// level rules out a downgrade.
     pub(super) async fn propose_at_level(&self, command: Command) -> Result<(), BrokerError> {
         self.metadata
             .raise_feature_level(command.feature_level())
@@ -284,7 +291,8 @@ impl Broker {
         self.metadata.propose(command).await.map(drop)
     }
 
-    /// Deletes a topic. Its records cannot be read when this returns; its files go soon after.
+    /// Deletes a topic. Its records are unreadable when this returns; its files are removed soon
+    /// after.
     pub async fn delete_topic(
         &self,
         principal: &Principal,
@@ -294,7 +302,7 @@ impl Broker {
         let delete = |image: &Image| {
             let topic = self.topic(image, principal, Action::Administer, name)?;
             check_id(topic, topic_id)?;
-            // Objects that were put there before tier.url was taken away go when it is back.
+            // Objects uploaded before `tier.url` was unset are deleted once it is set again.
             let has_objects = topic.partitions.iter().any(|it| it.tier.is_some());
             Ok(Command::DeleteTopic(DeleteTopic {
                 id: topic.id,
@@ -304,13 +312,13 @@ impl Broker {
         self.submit(false, delete).await.map(drop)
     }
 
-    /// One topic.
     pub fn get_topic(&self, principal: &Principal, name: &str) -> Result<Topic, BrokerError> {
         self.topic(&self.image(), principal, Action::Describe, name)
             .cloned()
     }
 
-    /// Topics by name, behind `after`, of one namespace or (if it is empty) of all.
+    /// Lists up to `count` topics whose names sort after `after`. An empty `namespace` matches all
+    /// namespaces.
     pub fn list_topics(
         &self,
         principal: &Principal,
@@ -327,7 +335,7 @@ impl Broker {
         topics.take(count).cloned().collect()
     }
 
-    /// Settings in force.
+    /// Returns the topic's effective settings.
     pub fn effective(&self, topic: &Topic) -> EffectiveConfig {
         self.image()
             .effective(topic, &self.settings.topics.effective())
@@ -337,13 +345,13 @@ impl Broker {
         self.effective(topic).compression
     }
 
-    /// What one partition shows, if it is open.
+    /// Returns the published state of a partition, if it is open.
     pub fn published(&self, topic: &Topic, index: usize) -> Option<Arc<Published>> {
         let partition = self.partition_of(topic, index as i32).ok()?;
         partition.handle.published()
     }
 
-    /// Moves a log start; `None` is the high watermark.
+    /// Advances the log start offset to `before`, or to the high watermark if it is `None`.
     pub async fn delete_records(
         &self,
         principal: &Principal,
@@ -369,7 +377,7 @@ impl Broker {
     }
 }
 
-/// The image after a command, at the feature level that the command needs.
+/// Returns the image that results from applying `command` at the feature level it requires.
 fn preview(image: &Image, command: &Command) -> Result<Image, Refused> {
     let mut image = image.clone();
     let level = command.feature_level();
@@ -378,7 +386,7 @@ fn preview(image: &Image, command: &Command) -> Result<Image, Refused> {
     Ok(image)
 }
 
-/// Whether a topic is the one that was asked for by its id, if it was.
+/// Checks that the topic has the expected id, unless that is empty.
 fn check_id(topic: &Topic, asked: &str) -> Result<(), BrokerError> {
     if asked.is_empty() || asked == topic.id.to_string() {
         return Ok(());

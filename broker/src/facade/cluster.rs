@@ -48,7 +48,7 @@ impl Broker {
         self.forwarding.is_some()
     }
 
-    /// Follows this broker's contact with the quorum.
+    /// Subscribes to changes of this broker's contact with the quorum.
     pub fn contact(&self) -> watch::Receiver<Contact> {
         self.contact.subscribe()
     }

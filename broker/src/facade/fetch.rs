@@ -1,4 +1,4 @@
-//! Reading records: from the disk, from the tier, and opened for those who ask for plain records.
+//! Fetching from the disk and the tier, and decoding batches for clients that want plain records.
 
 mod cold;
 mod everywhere;
@@ -28,23 +28,24 @@ use crate::partition::fetch::{FetchEntry, FetchedPartition, Payload};
 use crate::partition::read::{PartitionRef, Resolved};
 use crate::partition::wait::Waiter;
 
-/// Reads many partitions at once.
+/// A fetch of several partitions.
 pub struct FetchRequest<P = Route> {
-    /// What to read. Entries that could not be resolved carry their error along.
+    /// The partitions to read. An entry that could not be resolved carries its error.
     pub entries: Vec<Result<FetchEntry<P>, BrokerError>>,
     /// Wait until there are this many bytes.
     pub bytes_min: usize,
-    /// Answer with at most this many, but at least one batch.
+    /// Maximum response size. At least one batch is always returned.
     pub bytes_max: usize,
-    /// Wait no longer than this.
+    /// Maximum time to wait.
     pub wait: Duration,
-    /// Open the batches.
+    /// Whether to decode the batches into records.
     pub records: bool,
-    /// Whose connection ends, if the answer takes memory that others wait for and is not taken.
+    /// Closes the reader's connection if its unread response holds memory that other requests are
+    /// waiting for.
     pub reader: Cutoff,
 }
 
-/// One partition of a fetch under way.
+/// The state of one partition in an in-flight fetch.
 struct Read {
     entry: Option<(FetchEntry<PartitionRef>, Offset)>,
     fetched: FetchedPartition,
@@ -71,7 +72,7 @@ impl Read {
     }
 }
 
-/// Totals of a read, for the metrics and the limit of the response.
+/// Totals of a read, for the metrics and the response size limit.
 #[derive(Clone, Copy, Default)]
 struct Traffic {
     records: u64,
@@ -102,7 +103,7 @@ impl Traffic {
 }
 
 impl Broker {
-    /// Reads; waits for data if there is too little.
+    /// Fetches records, waiting for more if fewer than `bytes_min` are available.
     pub async fn fetch(&self, mut request: FetchRequest) -> (Vec<FetchedPartition>, AnswerMemory) {
         let bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
         let memory;
@@ -118,7 +119,7 @@ impl Broker {
         }
     }
 
-    /// Reads what this broker leads.
+    /// Fetches from partitions that this broker leads.
     async fn fetch_here(
         &self,
         request: FetchRequest<PartitionRef>,
@@ -136,7 +137,8 @@ impl Broker {
         let mut draining = self.draining();
         let mut reads = self.begin_reads(entries).await;
         let waiter = Arc::new(Waiter::default());
-        // Partitions of which the next news would wake nobody.
+        // Partitions that have no waiter registered, so their next update would not wake this
+        // fetch.
         let mut unwatched: Vec<usize> = (0..reads.len()).collect();
         loop {
             let mut traffic = match hot::read_now(&mut reads, bytes_max, &self.shared.tails) {
@@ -173,7 +175,8 @@ impl Broker {
                     _ = draining.changed() => {}
                 }
             } else {
-                // What came before they are watched wakes nobody: the next round looks once more.
+                // Updates before the registration wake no waiter, so the next iteration reads once
+                // more.
                 for place in unwatched.drain(..) {
                     reads[place].watch(&waiter, place);
                 }
@@ -181,7 +184,7 @@ impl Broker {
         }
     }
 
-    /// Looks the positions up. Only times need the disk or the tier.
+    /// Resolves the start positions. Only timestamp lookups need the disk or the tier.
     async fn begin_reads(
         &self,
         entries: Vec<Result<FetchEntry<PartitionRef>, BrokerError>>,
@@ -197,7 +200,8 @@ impl Broker {
         begun.into_iter().map(Read::begin).collect()
     }
 
-    /// A reader is not told of a loss where another replica is about to take over: it might skip those records.
+    /// Finalises one partition's result. Data loss is not reported if another replica is about to
+    /// take over, because the reader might skip those records.
     fn finish(&self, Read { entry, mut fetched }: Read) -> FetchedPartition {
         self.note_damage(&fetched);
         // The error replaces records that were read before it.
@@ -216,7 +220,7 @@ impl Broker {
         fetched
     }
 
-    /// Whether this broker's replica is damaged, and another one leads or will.
+    /// Whether this broker's replica is damaged and another replica leads or will lead.
     fn gives_way(&self, partition: &PartitionRef) -> bool {
         let Ok(published) = partition.published() else {
             return true;
@@ -225,7 +229,7 @@ impl Broker {
         published.view.is_damaged() && self.image().repair(key, own, Condition::Damaged).is_some()
     }
 
-    /// Damage that is met in reading is a finding too.
+    /// Raises a finding for damage detected by a read.
     fn note_damage(&self, fetched: &FetchedPartition) {
         if let Err(BrokerError::Read {
             topic,

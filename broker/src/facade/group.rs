@@ -1,4 +1,4 @@
-//! Consumer groups: who may ask what of them, and their places in terms of partitions.
+//! Consumer groups: authorises requests and routes them to the group's coordinator.
 
 mod begin;
 mod classic;
@@ -27,7 +27,7 @@ use crate::group::Attendance;
 use crate::peer::forward::GroupQuestion;
 
 impl Broker {
-    /// Reads a group's name. An empty namespace is the default one.
+    /// Parses a group name. An empty namespace selects the default one.
     pub fn group_key(&self, namespace: &str, name: &str) -> Result<GroupKey, BrokerError> {
         if name.is_empty() {
             let (what, max) = ("group's name", GROUP_NAME_BYTES_MAX);
@@ -37,7 +37,7 @@ impl Broker {
         self.kafka_group_key(namespace, name)
     }
 
-    /// The same, but the name may be empty: old Kafka clients commit under that name.
+    /// Like `group_key`, but allows an empty name, under which old Kafka clients commit.
     pub fn kafka_group_key(&self, namespace: &str, name: &str) -> Result<GroupKey, BrokerError> {
         let namespace = match namespace {
             "" => &self.settings.default_namespace,
@@ -52,7 +52,7 @@ impl Broker {
         })
     }
 
-    /// Asks something of a group, if the principal may.
+    /// Authorises a request and sends it to the group's coordinator.
     pub async fn ask_group(
         &self,
         principal: &Principal,
@@ -95,7 +95,7 @@ impl Broker {
         self.ask_coordinator(principal, partition, question).await
     }
 
-    /// Asks the coordinator of a partition of the groups topic, wherever it is.
+    /// Sends a query to the local or remote coordinator of a partition of the groups topic.
     async fn ask_coordinator(
         &self,
         principal: &Principal,
@@ -127,20 +127,21 @@ impl Broker {
         self.groups.attend(group, member)
     }
 
-    /// Who coordinates a group; `None` if nobody does at present.
+    /// Returns the group's coordinator, or `None` if it currently has none.
     pub fn coordinator_of(&self, group: &GroupKey) -> Option<BrokerId> {
         self.coordinator(group.partition(GROUPS_TOPIC_PARTITIONS))
     }
 
-    /// Who coordinates the groups of a partition of the groups topic; `None` if nobody does at present.
+    /// Returns the coordinator for a partition of the groups topic, or `None` if it currently has
+    /// none.
     pub fn coordinator(&self, partition: PartitionIdx) -> Option<BrokerId> {
         let image = self.image();
         let topic = image.topic_by_id(image.groups_topic()?)?;
         topic.partitions.get(partition.0 as usize)?.leader
     }
 
-    /// The groups behind `after` that the principal may see, by key, at most `max`: of all brokers, or of this one if the
-    /// principal goes to the others itself.
+    /// Lists up to `max` groups visible to the principal whose keys sort after `after`. Covers all
+    /// brokers, or only this one if the principal connects to the others itself.
     pub async fn list_groups(
         &self,
         principal: &Principal,
@@ -167,7 +168,7 @@ impl Broker {
         }
     }
 
-    /// The same with the groups that the principal may not see.
+    /// Like `list_groups`, but includes groups that are not visible to the principal.
     async fn all_groups(
         &self,
         principal: &Principal,
@@ -203,7 +204,7 @@ impl Broker {
         Ok(groups)
     }
 
-    /// Creates the topic in which groups keep their records, which older versions cannot read.
+    /// Creates the internal topic that stores group state. Older broker versions cannot read it.
     async fn create_groups_topic(&self) -> Result<(), BrokerError> {
         self.metadata.raise_feature_level(GROUPS_LEVEL).await?;
         let create = CreateGroupsTopic {
@@ -217,7 +218,7 @@ impl Broker {
     }
 }
 
-/// Earlier brokers cannot replay a group without a name, and would read a sentinel as offset 0.
+/// Older brokers cannot replay a group with an empty name, and would read a sentinel as offset 0.
 fn needs_kafka_level(group: &GroupKey, request: &Request) -> bool {
     match request {
         Request::Commit { offsets, .. }

@@ -1,4 +1,4 @@
-//! What is wrong, why, and what to do.
+//! Health findings: problems, their causes and their remedies.
 
 mod cluster;
 mod resolve;
@@ -21,17 +21,17 @@ use crate::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
 use crate::restore::moment;
 use crate::tier::{BrokerTier, TierFacts};
 
-/// Holds that have a finding each; more are in the bucket.
+/// Maximum number of holds that each get a finding. Further holds are only visible in the bucket.
 const HOLDS_SHOWN_MAX: usize = 10;
 
 impl Broker {
-    /// All findings, the worst first.
+    /// Returns all findings, most severe first.
     pub fn health(&self, principal: &Principal) -> Result<Vec<Finding>, BrokerError> {
         self.authorize(principal, Action::Describe, Resource::Cluster)?;
         Ok(self.all_findings())
     }
 
-    /// The same for the broker itself.
+    /// Like `health`, but without authorisation, for the broker's own use.
     pub fn all_findings(&self) -> Vec<Finding> {
         self.findings.resolve(|finding| self.is_resolved(finding));
         let mut findings = self.findings.list();
@@ -50,10 +50,11 @@ impl Broker {
         if let Some(doubt) = self.clock.doubt() {
             let message = match doubt {
                 Doubt::LongOff => {
-                    "the broker was off for more than a day; time retention waits for an hour"
+                    "the broker was off for more than a day; time retention is paused for an hour"
                 }
                 Doubt::Jump => {
-                    "the wall clock has jumped by more than 10 minutes; time retention waits for an hour"
+                    "the wall clock has jumped by more than 10 minutes; time retention is \
+                     paused for an hour"
                 }
             };
             findings.push(Finding::new(Reason::ClockSuspect, "wall clock", message));
@@ -100,7 +101,7 @@ impl Broker {
         let (space, limits) = (self.storage.space(), self.storage.limits());
         let whole_mib = |bytes: u64| show_size(bytes >> 20 << 20);
         let message = format!(
-            "{} of {} are free; produce is refused below {}, and accepted again from {} on",
+            "{} of {} are free; produce is rejected below {}, and accepted again from {}",
             whole_mib(space.free_bytes),
             whole_mib(space.total_bytes),
             show_size(limits.low_bytes),
@@ -128,8 +129,8 @@ impl Broker {
             findings.push(of_tier(Reason::TierFenced, message));
         }
         if facts.superseded {
-            let message = "another process of this cluster has taken its objects over; this \
-                           broker has stopped uploading and deleting";
+            let message = "another process of this cluster has taken over its objects; this broker has \
+                 stopped uploading and deleting";
             let remedy = format!(
                 "{}. To keep this broker instead, stop the other one and restart this one. If the \
                  finding returns, delete {cluster}/owner/ and {cluster}/metadata/ in the tier and \
@@ -143,14 +144,14 @@ impl Broker {
             let since = hold.since_ms.map(moment);
             let since = since.map_or_else(String::new, |since| format!(" since {since}"));
             let message = format!(
-                "cluster {} was restored from this one's objects and holds them{since}: nothing \
-                 is deleted from the tier, so objects of expired records and deleted topics stay, \
-                 {} objects so far",
+                "cluster {} was restored from this cluster's objects and holds them{since}: \
+                 nothing is deleted from the tier, so objects of expired records and deleted \
+                 topics remain, {} objects so far",
                 hold.holder, facts.garbage_objects
             );
             let remedy = format!(
-                "once that cluster is not needed any more: headwater tier release --from '{}' --cluster {cluster} \
-                 --holder {}",
+                "once that cluster is no longer needed: headwater tier release --from '{}' \
+                 --cluster {cluster} --holder {}",
                 tier.url, hold.holder
             );
             findings.push(of_tier(Reason::TierHeld, message).with_remedy(remedy));
@@ -178,7 +179,7 @@ impl Broker {
             );
             findings.push(of_tier(Reason::TierBacklog, message));
         }
-        // Other failures pass, or show as TIER_UNAVAILABLE or TIER_BACKLOG.
+        // Other failures are transient, or are reported as TIER_UNAVAILABLE or TIER_BACKLOG.
         let image = self.image();
         for (key, why) in &facts.blocked {
             let has_copies = image.partition(*key).is_some_and(|it| it.isr.len() > 1);
@@ -208,26 +209,27 @@ impl Broker {
         findings
     }
 
-    /// Raised while this broker's `topics.*` settings are not the ones in force.
+    /// Raised while this broker's `topics.*` settings differ from the cluster's effective defaults.
     fn other_defaults(&self) -> Option<Finding> {
         let (image, own) = (self.image(), &self.settings.topics);
         let cluster = image.topic_defaults()?;
         let mut in_force = cluster.config.effective(&own.effective());
-        // Until the last broker is upgraded, the cluster keeps their smaller default batch size.
+        // Until the last broker is upgraded, the cluster keeps the older brokers' smaller default
+        // batch size.
         if !image.supports(KAFKA_LEVEL) && u64::from(in_force.message_bytes_max) == MIB {
             in_force.message_bytes_max = EffectiveConfig::default().message_bytes_max;
         }
         let is_same = cluster.partitions == own.partitions
             && [in_force, image.default_config(&own.effective())].contains(&own.effective());
-        let message = "this broker's topics.* settings are not in force; the cluster keeps its topic defaults \
-                       until every broker runs with the same new values";
+        let message = "this broker's topics.* settings are not in effect; the cluster keeps its topic \
+             defaults until every broker runs with the same new values";
         (!is_same).then(|| {
             let node_name = self.settings.node_name.clone();
             Finding::new(Reason::TopicDefaultsDiffer, node_name, message)
         })
     }
 
-    /// Topics that only compaction would keep small.
+    /// Raised for large topics that rely on compaction to stay small.
     fn not_compacted(&self) -> Vec<Finding> {
         let image = self.image();
         let compact = Some(CleanupPolicy::Compact);
@@ -260,7 +262,7 @@ impl Broker {
         })
     }
 
-    /// Records that are in a tier alone, while this broker has none.
+    /// Raised if a topic has tiered records but this broker has no tier configured.
     fn tier_missing(&self) -> Option<Finding> {
         let image = self.image();
         let own = Some(self.identity.broker_id);
@@ -273,8 +275,8 @@ impl Broker {
         Some(Finding::new(
             Reason::TierNotConfigured,
             tiered.name.to_string(),
-            "this topic has records in a tier, but tier.url is not set: they cannot be read, and \
-             retention waits",
+            "this topic has records in a tier, but tier.url is not set: they cannot be read, \
+             and retention is paused",
         ))
     }
 }

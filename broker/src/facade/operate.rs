@@ -1,4 +1,4 @@
-//! What the people who run the cluster do with its brokers.
+//! Administrative operations on the cluster's brokers.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,8 @@ use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
 
 impl Broker {
-    /// Begins an operation, which then goes on by itself, and says what it moves. With `validate_only` nothing is done.
+    /// Starts an operation, which then continues in the background, and returns its plan. With
+    /// `validate_only`, nothing is changed.
     pub async fn operate(
         &self,
         principal: &Principal,
@@ -20,11 +21,12 @@ impl Broker {
     ) -> Result<Plan, BrokerError> {
         self.authorize(principal, Action::Administer, Resource::Cluster)?;
         if !validate_only {
-            // A plan leaves out what is already so, which a stale image would get wrong.
+            // A plan omits changes that are already in effect, so it must not be based on a stale
+            // image.
             self.metadata.catch_up().await;
         }
         let image = self.image();
-        // A tier on a lost disk is lost with it.
+        // A tier stored on a lost disk is lost with it.
         let keeps_tier = !matches!(operation, Operation::Replace { .. });
         let planned = operation.plan(&image)?;
         let copied = planned.plan.moves.iter().filter(|one| {
@@ -47,7 +49,8 @@ impl Broker {
         Ok(planned.plan)
     }
 
-    /// Proposes a command about a broker. Raises the feature level first if the command needs that.
+    /// Proposes a command about a broker, first raising the feature level if the command requires
+    /// it.
     pub(crate) async fn command(
         &self,
         principal: &Principal,
@@ -57,7 +60,8 @@ impl Broker {
         self.metadata
             .raise_feature_level(command.feature_level())
             .await?;
-        // A refused command would take a place in the quorum's log all the same, and the operator asks again and again.
+        // Validate locally first: even a rejected command takes an entry in the quorum's log, and
+        // the operator retries continually.
         (*self.image()).clone().apply(&command)?;
         self.metadata.propose(command).await?;
         Ok(())

@@ -1,4 +1,4 @@
-//! From positions to offsets.
+//! Resolves positions to offsets.
 
 use futures::future::join_all;
 
@@ -7,7 +7,7 @@ use crate::error::BrokerError;
 use crate::partition::read::{PartitionRef, Position, Resolved};
 
 impl Broker {
-    /// Looks positions up, off the runtime's threads.
+    /// Resolves positions without blocking the runtime's threads.
     pub async fn resolve(
         &self,
         questions: Vec<Result<(Route, Position), BrokerError>>,
@@ -19,7 +19,7 @@ impl Broker {
         .await
     }
 
-    /// Looks a position up where the partition is led.
+    /// Resolves a position on the partition's leader.
     pub async fn resolve_at(
         &self,
         partition: &Route,
@@ -31,7 +31,8 @@ impl Broker {
         }
     }
 
-    /// Times are looked for in the tier first, for what is there is older.
+    /// Resolves a position in a local partition. Timestamps are looked up in the tier first,
+    /// because it holds the older records.
     pub(super) async fn resolve_one(
         &self,
         partition: &PartitionRef,
@@ -52,14 +53,16 @@ impl Broker {
                 });
             }
             let on_disk = partition.clone();
-            // What a batch opens to may be large, so searches take turns; also those that nobody waits for any more.
+            // A decoded batch can be large, so lookups are serialized. The lock is held even if the
+            // caller is cancelled.
             let turn = self.shared.searching.clone().lock_owned().await;
             let resolved = blocking(move || {
                 let _turn = turn;
                 on_disk.resolve(position)
             })
             .await;
-            // What has left the disk meanwhile was looked for in neither place.
+            // Retry if the local start moved: records dropped from the disk in between were covered
+            // by neither lookup.
             if partition.published()?.view.local_start() == local_start {
                 return resolved;
             }

@@ -26,17 +26,15 @@ use crate::partition::reply::{ReplyRoute, ReplyTo};
 
 /// One batch for one partition.
 pub struct ProduceRequest {
-    /// Where.
     pub partition: Route,
-    /// What, verified.
+    /// Already checked for length and CRC.
     pub batch: Batch,
-    /// When to answer.
     pub acks: Acks,
-    /// Append only if the log ends here.
+    /// Append only if this is the log end offset.
     pub expected_offset: Option<Offset>,
-    /// Place in a produce stream.
+    /// Position of the request in its produce stream.
     pub order: Option<Order>,
-    /// How a retry is known.
+    /// The rule that identifies a retry as a duplicate.
     pub duplicate_if: DuplicateIf,
     /// Decides whether an unknown producer may resume with this batch.
     pub pipeline: PipelinePosition,
@@ -48,28 +46,26 @@ pub struct RecordsRequest {
     pub topic: String,
     /// `None` lets the partitioner choose for each record.
     pub partition: Option<i32>,
-    /// What. A record without a time of its own gets the time of arrival.
+    /// The records, each with whether it has its own timestamp. Those without one get the arrival
+    /// time.
     pub records: Vec<(Record, bool)>,
-    /// `None` is the topic's setting.
+    /// `None` selects the topic's setting.
     pub compression: Option<Compression>,
     /// Makes a retry idempotent.
     pub producer: Option<ProducerIdentity>,
-    /// When to answer.
     pub acks: Acks,
-    /// Append only if the log ends here.
+    /// Append only if this is the log end offset.
     pub expected_offset: Option<Offset>,
 }
 
-/// What became of one partition's part.
+/// The produce result of one partition.
 pub struct Produced {
-    /// The partition.
     pub partition: u32,
-    /// Where it went, or why not.
     pub result: Result<Outcome, BrokerError>,
 }
 
 impl Broker {
-    /// Checks that bytes are one batch.
+    /// Verifies that `bytes` are exactly one batch.
     pub fn verify(&self, bytes: Bytes) -> Result<Batch, BrokerError> {
         Ok(Batch::verify(bytes, MESSAGE_BYTES_MAX as usize)?)
     }
@@ -109,8 +105,8 @@ impl Broker {
         }
     }
 
-    /// Raises the feature level in the background if a batch was refused for the lower limit of producers, and all brokers
-    /// support the higher one. The producer's retry then succeeds.
+    /// Raises the feature level in the background if a batch was rejected because of the lower
+    /// producer limit and all brokers support the higher one. The producer's retry then succeeds.
     fn raise_producer_limit(&self, refusal: &Refusal) {
         let (image, level) = (self.image(), KAFKA_LEVEL);
         let is_due = matches!(refusal, Refusal::TooManyProducers { .. })
@@ -127,8 +123,8 @@ impl Broker {
         }
     }
 
-    /// Hands a batch on with the memory that it holds. Outcomes come by `route`, for each partition in the order of the
-    /// batches.
+    /// Submits a batch, with its reserved memory, to the local or remote leader. Outcomes arrive
+    /// through `route`, in batch order for each partition.
     pub fn append(&self, request: ProduceRequest, route: ReplyRoute, memory: OwnedSemaphorePermit) {
         let ProduceRequest {
             partition,
@@ -207,8 +203,8 @@ impl Broker {
         parts.into_iter().map(append).collect()
     }
 
-    /// Builds one batch from plain records for a topic, and says how a retry of it is known. The flag says whether a record
-    /// has a time of its own.
+    /// Builds one batch from plain records for a topic, and returns it with the rule that detects
+    /// its retries. Each record's flag says whether it has its own timestamp.
     pub fn build_batch(
         &self,
         topic: &str,
@@ -248,12 +244,12 @@ impl Broker {
         Ok((builder.build()?, DuplicateIf::SameRecords { arrived_ms }))
     }
 
-    /// A name for a new produce stream.
+    /// Allocates the id of a new produce stream.
     pub fn open_stream(&self) -> OrderStream {
         OrderStream(self.shared.next_stream.fetch_add(1, Ordering::Relaxed))
     }
 
-    /// A stream that wrote to these partitions has ended.
+    /// Notifies the given partitions, and any remote leaders, that a stream has ended.
     pub fn close_stream(&self, stream: OrderStream, keys: impl IntoIterator<Item = PartitionKey>) {
         for key in keys {
             let shard = self.registry.shard_of(key);
@@ -264,7 +260,7 @@ impl Broker {
         }
     }
 
-    /// A producer identity: a new one, or the next epoch of a named producer.
+    /// Returns a producer id and epoch: a new id, or the next epoch of a named producer.
     pub async fn init_producer(
         &self,
         principal: &Principal,

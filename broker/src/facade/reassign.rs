@@ -13,7 +13,8 @@ use super::Broker;
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
 
-/// Attempts to propose a batch, which one topic that is deleted or changed meanwhile fails as a whole.
+/// Maximum attempts to propose a batch. The whole batch fails if one of its topics is deleted or
+/// changed concurrently.
 const ATTEMPTS_MAX: usize = 5;
 
 impl Broker {
@@ -57,12 +58,12 @@ impl Broker {
         image: &Image,
         moves: &[ReplicaMove],
     ) -> Vec<Result<(), BrokerError>> {
-        // The check visits all partitions of a topic, so it runs once for each.
+        // The check visits all partitions of a topic, so its result is cached per topic.
         let mut unreachable = HashMap::new();
         let check = |one: &ReplicaMove| {
             let target = image.check_reassignment(one)?;
             let topic = image.topic_by_id(TopicId(one.partition.topic));
-            let topic = topic.expect("it was validated");
+            let topic = topic.expect("the reassignment was validated");
             let present = &topic.partitions[one.partition.index as usize].replicas;
             if target.iter().all(|id| present.contains(id)) {
                 return Ok(());
@@ -77,7 +78,8 @@ impl Broker {
         moves.iter().map(check).collect()
     }
 
-    /// Holds elections. Returns the outcome of each, in order; `None` for a partition that is gone.
+    /// Runs leader elections. Returns the outcome of each, in order; `None` for a partition that no
+    /// longer exists.
     pub async fn elect_leaders(
         &self,
         principal: &Principal,

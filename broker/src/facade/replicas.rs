@@ -19,7 +19,7 @@ impl Broker {
         self.storage.space()
     }
 
-    /// This broker's data directory.
+    /// Describes this broker's data directory.
     pub(crate) fn log_dir(&self) -> LogDir {
         let space = self.storage.space();
         let handles = self.registry.handles().into_iter();
@@ -34,7 +34,8 @@ impl Broker {
         }
     }
 
-    /// The producers that the local replica knows; `None` if this broker has no open replica of the partition.
+    /// Returns the producers known to the local replica, or `None` if this broker has no open
+    /// replica of the partition.
     pub(crate) async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>> {
         let handle = self
             .registry

@@ -1,17 +1,17 @@
-//! What makes room on a full disk.
+//! The remedy for a full disk, depending on the tier.
 
 use crate::findings::FindingReason;
 
-/// What a tier has to do with the room on the disk of the data directory.
+/// The tier's location relative to the data directory's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TierRoom {
-    /// It is on the same disk.
+    /// The tier is on the same disk.
     Shared,
-    /// It is elsewhere; so many sealed bytes have yet to go there.
+    /// The tier is on other storage, and `backlog_bytes` of sealed segments await upload.
     Elsewhere { backlog_bytes: u64 },
 }
 
-/// What helps, or comes by itself, with this tier.
+/// Returns the `STORAGE_FULL` remedy for a broker with this tier.
 pub(super) fn remedy(tier: Option<TierRoom>) -> String {
     let remedy = FindingReason::StorageFull.remedy();
     match tier {
@@ -20,8 +20,8 @@ pub(super) fn remedy(tier: Option<TierRoom>) -> String {
             "{remedy}; the tier is on this disk, so deletions free space only after tier.gc_grace"
         ),
         Some(TierRoom::Elsewhere { backlog_bytes }) => format!(
-            "{} MiB wait for the tier and are freed after upload; see TIER_UNAVAILABLE or another \
-             tier finding for the cause. Otherwise {remedy}",
+            "{} MiB await upload to the tier and are freed afterwards; see TIER_UNAVAILABLE or \
+             another tier finding for the cause. Otherwise {remedy}",
             backlog_bytes.div_ceil(1 << 20)
         ),
     }
@@ -48,7 +48,7 @@ mod tests {
         assert_eq!(remedy(waits(0)), REMEDY);
         check(
             waits((40 << 20) + 1),
-            &["41 MiB wait for the tier", "TIER_UNAVAILABLE", REMEDY],
+            &["41 MiB await upload to the tier", "TIER_UNAVAILABLE", REMEDY],
         );
         check(Some(TierRoom::Shared), &["after tier.gc_grace", REMEDY]);
     }

@@ -1,4 +1,4 @@
-//! Where a partition is served.
+//! Routes partitions to their local or remote leader.
 
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::metadata::Topic;
@@ -11,7 +11,7 @@ use crate::partition::read::PartitionRef;
 use crate::partition::route::{Elsewhere, Route};
 
 impl Broker {
-    /// The way to a partition. One that has no leader is offline.
+    /// Returns the route to a partition. A partition without a leader is offline.
     pub fn route(&self, topic: &Topic, index: PartitionIdx) -> Result<Route, BrokerError> {
         let leader = topic
             .partitions
@@ -37,7 +37,7 @@ impl Broker {
         }
     }
 
-    /// The way to a partition that exists and may be used, wherever it is led.
+    /// Looks up a partition, authorises `action` on its topic and returns the route to its leader.
     pub fn way(
         &self,
         principal: &Principal,
@@ -50,7 +50,8 @@ impl Broker {
         self.way_of(principal, topic, partition)
     }
 
-    /// The same of a topic that was looked up. Who goes to other brokers himself is told where the leader is.
+    /// Returns the route to a partition of an already authorised topic. A direct principal gets an
+    /// error with the leader's address instead of a remote route.
     pub fn way_of(
         &self,
         principal: &Principal,
@@ -74,7 +75,7 @@ impl Broker {
         }
     }
 
-    /// A partition of a topic that was looked up, if this broker leads it.
+    /// Returns a partition of an already authorised topic, if this broker leads it.
     pub fn partition_of(&self, topic: &Topic, partition: i32) -> Result<PartitionRef, BrokerError> {
         let index = index_of(topic, partition)?;
         match self.route(topic, index)? {
@@ -83,7 +84,7 @@ impl Broker {
         }
     }
 
-    /// Where clients connect to a broker; empty if that is not known.
+    /// Returns a broker's client address, or an empty string if it is unknown.
     pub fn client_address(&self, broker: BrokerId) -> String {
         if broker == self.identity.broker_id {
             return self.advertised.clone();
@@ -94,7 +95,7 @@ impl Broker {
         address.cloned().unwrap_or_default()
     }
 
-    /// A partition of which this broker has a replica.
+    /// Returns a partition of which this broker has a replica.
     pub fn partition_by_key(&self, key: PartitionKey) -> Option<PartitionRef> {
         Some(PartitionRef {
             topic: self.topic_of(key)?.into(),
@@ -103,7 +104,8 @@ impl Broker {
         })
     }
 
-    /// The key of a partition that exists and may be used, wherever it is led.
+    /// Looks up a partition, authorises `action` on its topic and returns its key, regardless of
+    /// its leader.
     pub fn partition_key(
         &self,
         principal: &Principal,
@@ -142,8 +144,8 @@ impl Broker {
         )
     }
 
-    /// What is wrong with a partition that was found before: one that has gone with its topic, or that another broker leads
-    /// since, is not just offline.
+    /// Refines a `PartitionOffline` error for a partition that was resolved earlier: its topic may
+    /// since have been deleted, or another broker may lead it.
     pub fn explain(&self, partition: &PartitionRef, error: BrokerError) -> BrokerError {
         if !matches!(error, BrokerError::PartitionOffline { .. }) {
             return error;
@@ -165,7 +167,7 @@ impl Broker {
         }
     }
 
-    /// The ways to every partition of a topic.
+    /// Returns the routes to all partitions of a topic.
     pub fn ways(
         &self,
         principal: &Principal,

@@ -16,47 +16,47 @@ use crate::error::BrokerError;
 use crate::partition::read::PartitionRef;
 use crate::tier::{BrokerTier, TierFacts, head};
 
-/// How far one partition is in the tier.
+/// The tier status of one partition.
 pub struct PartitionTier {
     /// `namespace/name`.
     pub topic: String,
-    /// Its number.
     pub partition: u32,
     /// Whether the topic's segments are uploaded.
     pub tiering: bool,
-    /// What is on the disk.
+    /// The local segments.
     pub view: TierView,
-    /// What is in the tier.
+    /// The partition's head in the tier.
     pub head: Option<Head>,
-    /// Everything below is committed.
+    /// All records below this offset are committed.
     pub high_watermark: Offset,
-    /// Bytes on the disk.
+    /// Size on the local disk.
     pub local_bytes: u64,
-    /// Bytes and segments in the tier; `None` if its manifest cannot be read now.
+    /// Bytes and segments in the tier; `None` if the manifest is currently unreadable.
     pub tiered: Option<(u64, u64)>,
-    /// Segments that are being uploaded, or wait for their manifest.
+    /// Number of segments that are being uploaded or are not yet in a manifest.
     pub uploading: usize,
-    /// Why it cannot be uploaded, or its manifest not be read.
+    /// The error that blocks uploads or makes the manifest unreadable.
     pub error: Option<String>,
 }
 
 impl Broker {
-    /// The tier, or why there is none.
+    /// Returns the tier, or an error if none is configured.
     pub fn tier(&self) -> Result<&Arc<BrokerTier>, BrokerError> {
         self.tier.as_ref().ok_or(BrokerError::TierNotConfigured)
     }
 
-    /// The wall clock, in milliseconds since the epoch.
+    /// Wall time in milliseconds since the Unix epoch.
     pub fn wall_ms(&self) -> i64 {
         self.clock.now().wall_ms
     }
 
-    /// How the tier does; `None` without one.
+    /// Returns the tier's observed state, or `None` if no tier is configured.
     pub fn tier_facts(&self) -> Option<TierFacts> {
         self.tier.as_ref().map(|tier| tier.state.facts())
     }
 
-    /// How far the partitions of these topics (none: of all) are in the tier.
+    /// Returns the tier status of the local partitions of `topics`, or of all topics if it is
+    /// empty.
     pub async fn tier_status(
         &self,
         principal: &Principal,
@@ -132,7 +132,7 @@ impl Broker {
         }
     }
 
-    /// The named topics, or all that the principal may see.
+    /// Returns the named topics, or all that are visible to the principal if `topics` is empty.
     pub fn tier_topics<'a>(
         &self,
         image: &'a Image,

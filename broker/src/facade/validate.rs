@@ -79,7 +79,7 @@ async fn inline(batch: &Batch) -> Validation {
 }
 
 async fn on_thread(batch: &Batch, decoding: Decoding, permits: &Arc<Semaphore>) -> Validation {
-    // The thread holds the permit, because it outlives a cancelled request.
+    // The blocking thread holds the permit, because it outlives a cancelled request.
     let permit = permits.clone().acquire_owned().await;
     let batch = batch.clone();
     blocking(move || {

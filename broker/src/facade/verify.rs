@@ -15,34 +15,32 @@ use crate::error::BrokerError;
 use crate::findings::Finding;
 use crate::tier::{BrokerTier, head};
 
-/// Something that `verify` says on its way.
+/// An event emitted during a verification.
 pub enum VerifyEvent {
-    /// Objects and bytes that are to be looked at in all. Comes once, when it is known; not at all from a check that is
-    /// through before.
+    /// Total objects and bytes to check. Sent once, when known, and never if the verification
+    /// finishes first.
     Total(u64, u64),
-    /// Objects and bytes that were looked at.
+    /// Objects and bytes checked so far.
     Progress(u64, u64),
-    /// An object that is not as it must be.
+    /// An object failed the check.
     Problem {
         /// `namespace/name`.
         topic: String,
-        /// Its number.
         partition: u32,
-        /// What is wrong.
         problem: Problem,
         /// Whether this broker leads the partition and its disk still has these records.
         held_locally: bool,
     },
 }
 
-/// The extent of a verification.
+/// The summary of a verification.
 #[derive(Default)]
 pub struct Verified {
     /// Partitions with objects in the tier that were checked.
     pub partitions: u64,
     /// Partitions that were skipped because this broker's metadata was stale.
     pub unchecked: u64,
-    /// Partitions whose checksums all match, as subjects of findings.
+    /// Partitions whose checksums all match, formatted as finding subjects.
     pub intact: Vec<String>,
 }
 
@@ -51,7 +49,7 @@ struct Target {
     key: PartitionKey,
 }
 
-/// The receiver of the events is gone.
+/// The event receiver was dropped.
 struct Cancelled;
 
 struct Verifier<'a> {
@@ -65,7 +63,8 @@ struct Verifier<'a> {
 }
 
 impl Broker {
-    /// Checks the objects of these topics (none: of all). Stops early if the receiver of `events` is dropped.
+    /// Checks the objects of `topics`, or of all topics if it is empty. Stops early if the receiver
+    /// of `events` is dropped.
     pub async fn verify_tier(
         &self,
         principal: &Principal,
@@ -102,7 +101,8 @@ impl Broker {
         self.image().partition(key)?.tier.map(head)
     }
 
-    /// Objects and bytes. A partition with an unreadable manifest counts as empty; the verification reports it.
+    /// Counts objects and bytes. A partition with an unreadable manifest counts as empty; the
+    /// verification reports it.
     async fn count_objects(&self, tier: &BrokerTier, targets: &[Target]) -> (u64, u64) {
         let (mut objects, mut bytes) = (0, 0);
         for target in targets {
@@ -141,7 +141,7 @@ impl Verifier<'_> {
     }
 
     async fn partition(&mut self, target: &Target) -> Result<(), Cancelled> {
-        // A stale head misses new objects, and may name some that were rightly deleted.
+        // A stale head lacks new objects, and may reference objects that were legitimately deleted.
         if self.is_stale() {
             self.verified.unchecked += 1;
             return Ok(());

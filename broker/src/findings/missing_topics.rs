@@ -8,7 +8,8 @@ use parking_lot::Mutex;
 use super::{Finding, FindingReason};
 use crate::limits::{MISSING_TOPIC_MS, MISSING_TOPICS_MAX};
 
-/// The monotonic time of the last request for each topic. While it is full, other names are ignored.
+/// The monotonic time of the last request for each topic. While the map is full, new names are
+/// ignored.
 #[derive(Default)]
 pub(crate) struct MissingTopics(Mutex<BTreeMap<TopicName, u64>>);
 

@@ -4,32 +4,32 @@ use super::Severity;
 
 macro_rules! findings {
     ($($reason:ident $name:literal $severity:ident, $means:literal, $remedy:literal;)*) => {
-        /// What sort of thing is wrong. Names never change their meaning; new ones may be added.
+        /// The kind of a finding. Names never change their meaning; new ones may be added.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum FindingReason {
             $(#[doc = $means] $reason,)*
         }
 
         impl FindingReason {
-            /// All of them, in the order of the documents.
+            /// All reasons, in documentation order.
             pub const ALL: &[FindingReason] = &[$(FindingReason::$reason),*];
 
-            /// What people and programs go by.
+            /// The stable name, for users and programs.
             pub fn name(self) -> &'static str {
                 match self { $(FindingReason::$reason => $name,)* }
             }
 
-            /// How bad it is.
+            /// The default severity.
             pub fn severity(self) -> Severity {
                 match self { $(FindingReason::$reason => Severity::$severity,)* }
             }
 
-            /// What it means, for the documents.
+            /// The description in the documentation.
             pub fn means(self) -> &'static str {
                 match self { $(FindingReason::$reason => $means,)* }
             }
 
-            /// What to do, as a rule.
+            /// The default remedy.
             pub fn remedy(self) -> &'static str {
                 match self { $(FindingReason::$reason => $remedy,)* }
             }
@@ -42,7 +42,7 @@ findings! {
         "A write or a sync of the data directory failed. The broker stops.",
         "check the disk and the kernel log, then restart the broker";
     StorageFull "STORAGE_FULL" Critical,
-        "Free space is below the low water mark. Produce is refused.",
+        "Free space is below the low water mark. Produce requests are rejected.",
         "grow the volume; otherwise shorten retention, or delete records or topics";
     PartitionOffline "PARTITION_OFFLINE" Critical,
         "The log of a partition could not be opened.",
@@ -51,26 +51,32 @@ findings! {
         "The broker is not in contact with a leader of the metadata quorum. Its writes and metadata changes stop.",
         "restart any brokers that are down; if they run, check the network between the internal listeners. If a majority of the disks is lost for good, see `headwater quorum recover`";
     BrokerIsolated "BROKER_ISOLATED" Critical,
-        "A broker runs without contact to the metadata quorum, while other brokers have it. It takes no writes.",
+        "A broker is running but cannot reach the metadata quorum, while other brokers can. It \
+         accepts no writes.",
         "check that broker's disk, and that its internal listener and the others' can reach each other";
     BrokerUnreachable "BROKER_UNREACHABLE" Warning,
-        "A broker that is not fenced did not answer the health request. Its findings are missing.",
+        "A broker that is not fenced did not respond to the health request. Its findings are \
+         missing.",
         "check that it runs, and that other brokers can reach its internal listener";
     NoLeader "NO_LEADER" Critical,
         "All brokers with a complete copy of a partition are down.",
         "restart the brokers that hold its replicas; only if their disks are lost, run `headwater cluster elect-leader`, which can lose records";
     LeaderUnverified "LEADER_UNVERIFIED" Critical,
         "A restarted leader serves no reads until another complete replica has confirmed its log, and all of those are down.",
-        "start one of those brokers; if their disks are lost, run `headwater broker replace` for them, which gives up the records that only they held";
+        "start one of those brokers; if their disks are lost, run `headwater broker replace` \
+         for them, which discards the records that only they held";
     TooFewInSync "TOO_FEW_IN_SYNC" Critical,
-        "A partition has fewer replicas in sync than its topic requires. Produce with acks=all is refused.",
+        "A partition has fewer in-sync replicas than its topic requires. Produce requests with \
+         acks=all are rejected.",
         "bring back the brokers that are down; if none is, check the disks and the network between leader and followers";
     BrokerFenced "BROKER_FENCED" Warning,
         "A broker has missed its heartbeats. It leads no partitions.",
         "restart it if it is down, otherwise check its log, disk and network; only if its disk is lost, run `headwater broker replace`";
     BrokerImpaired "BROKER_IMPAIRED" Warning,
-        "A broker is live but cannot take writes. Other brokers lead its partitions where they can.",
-        "check that broker's disk and network, including the MTU; it returns by itself";
+        "A broker is live but cannot accept writes. Other brokers lead its partitions where \
+         possible.",
+        "check that broker's disk and network, including the MTU; it returns to service \
+         automatically";
     BrokerDrained "BROKER_DRAINED" Info,
         "A broker is drained or being decommissioned.",
         "run `headwater broker undrain` to return it to service";
@@ -81,8 +87,9 @@ findings! {
         "A partition is under-replicated.",
         "wait for the replica to catch up; otherwise check its broker's disk and network";
     DataLoss "DATA_LOSS" Critical,
-        "Records that were synced cannot be read any more.",
-        "check the disk and bring all replicas in sync, which repairs it; without a sound replica, consumers get DATA_LOSS for this range and can resume after it";
+        "Records that were synced can no longer be read.",
+        "check the disk and bring all replicas in sync, which repairs it; without an intact \
+         replica, consumers get DATA_LOSS for this range and can resume after it";
     TruncationRefused "TRUNCATION_REFUSED" Critical,
         "A replica holds committed records that its leader lacks. It keeps them and stays out of the ISR.",
         "copy the named directory, then choose one history as docs/operations/cluster.md describes";
@@ -102,17 +109,18 @@ findings! {
         "The data directory is an old copy. Partitions without another replica lack newer records. If there are none, it is a warning until the replicas are in sync.",
         "restore the newest copy; never run two copies of one directory";
     SyncMarksMissing "SYNC_MARKS_MISSING" Warning,
-        "The directory `marks` was gone. Each log counts as synced to its end.",
+        "The `marks` directory was missing. Each log is treated as synced to its end.",
         "find out who removed it; an older copy of the data directory would lack newer records";
     SyncMarkLost "SYNC_MARK_LOST" Warning,
-        "Both sync marks of a partition were damaged. The whole log counts as synced.",
+        "Both sync marks of a partition were damaged. The whole log is treated as synced.",
         "check the disk";
     EpochsRebuilt "EPOCHS_REBUILT" Warning,
         "The epochs file of a partition was damaged and has been rebuilt from its batches.",
         "check the disk";
     LogStartLost "LOG_START_LOST" Warning,
-        "The recorded log start of a partition could not be read. Deleted records may show again.",
-        "check the disk; repeat an earlier `headwater topic delete-records` only if its records show again";
+        "The recorded log start of a partition could not be read. Deleted records may reappear.",
+        "check the disk; repeat an earlier `headwater topic delete-records` only if its records \
+         reappear";
     LogCut "LOG_CUT" Info,
         "An incomplete, unacknowledged batch was truncated from a log.",
         "none; expected after a crash or power loss";
@@ -123,16 +131,17 @@ findings! {
         "A broker's quorum log or vote was damaged. It keeps its partitions and fetches the metadata from the others.",
         "check the disk, and restart the broker to clear this finding; if the others have no majority, run `headwater quorum recover` on one of them; without other brokers, restore a copy of the data directory or run `headwater restore`";
     WasPoisoned "WAS_POISONED" Warning,
-        "An earlier run could not sync. The log was read again from the disk.",
+        "An fsync failed in an earlier run. The log was read again from the disk.",
         "check the disk and its kernel log";
     Quarantined "QUARANTINED" Warning,
         "An unknown topic directory was moved to `quarantine`.",
         "inspect `quarantine` in the data directory; the broker never deletes it";
     ClockSuspect "CLOCK_SUSPECT" Warning,
-        "The wall clock may be wrong. Time retention pauses for an hour.",
+        "The wall clock may be wrong. Time-based retention is paused for an hour.",
         "check the machine's clock";
     TierNotConfigured "TIER_NOT_CONFIGURED" Critical,
-        "Records are in a tier, and `tier.url` is not set. They cannot be read, and retention waits.",
+        "Records are in a tier, but `tier.url` is not set. They cannot be read, and retention \
+         is paused.",
         "set tier.url to its previous value";
     TierUnusable "TIER_UNUSABLE" Critical,
         "The bucket is missing, or the object store lacks a required feature. Nothing is uploaded.",
@@ -145,21 +154,26 @@ findings! {
         "check the store; if it is healthy, raise tier.upload_concurrency";
     TierUploadBlocked "TIER_UPLOAD_BLOCKED" Critical,
         "One partition cannot be uploaded.",
-        "restore a damaged object; for a damaged segment, let another replica lead. Only without one, save its readable records and run `headwater topic delete-records`";
+        "restore a damaged object; for a damaged segment, let another replica lead. Only if \
+         there is none, save the segment's readable records and run `headwater topic \
+         delete-records`";
     TierObjectLost "TIER_OBJECT_LOST" Critical,
         "An object of the tier is missing or altered. Its records cannot be read.",
         "restore the object from a bucket version or a backup, then run `headwater tier verify`";
     TierFenced "TIER_FENCED" Critical,
-        "Another cluster has adopted this cluster's objects. The tier is read only here.",
+        "Another cluster has adopted this cluster's objects. The tier is read-only for this \
+         cluster.",
         "stop this cluster, or give it another prefix in tier.url";
     TierSuperseded "TIER_SUPERSEDED" Critical,
-        "Another process of this cluster has taken its objects over. The tier is read only here.",
+        "Another process of this cluster has taken over its objects. The tier is read-only for \
+         this broker.",
         "another broker runs on this disk or on a copy of it; stop this one";
     TierHeld "TIER_HELD" Warning,
         "A restored cluster holds this cluster's objects. Nothing is deleted from the tier.",
         "run `headwater tier release` once the restored cluster no longer needs them";
     TopicDefaultsDiffer "TOPIC_DEFAULTS_DIFFER" Warning,
-        "A broker's `topics.*` settings differ from the cluster's topic defaults, which stay in force.",
+        "A broker's `topics.*` settings differ from the cluster's topic defaults, which remain \
+         in effect.",
         "to keep the defaults, correct this broker's settings and restart it; to change them, restart every broker with the new settings";
     TopicNotCompacted "TOPIC_NOT_COMPACTED" Info,
         "A topic with `cleanup_policy` `compact` exceeds 10 GiB. Compaction is not implemented.",
@@ -171,13 +185,13 @@ findings! {
         "A consumer group has members and lag, but made no progress in a partition for 5 minutes.",
         "check the log of the member that `headwater group describe` names; restart it if it hangs";
     GroupLagGrows "GROUP_LAG_GROWS" Warning,
-        "A consumer group falls behind faster than it reads.",
+        "A consumer group's lag keeps growing: records arrive faster than it consumes them.",
         "start more members, up to one for each partition, or make the members faster";
     GroupRestless "GROUP_RESTLESS" Warning,
         "Members of a consumer group keep joining and leaving.",
         "check why members exit; if they are slow, raise their session timeout";
     Draining "DRAINING" Info,
-        "The broker is about to stop.",
+        "The broker is shutting down.",
         "";
 }
 

@@ -1,4 +1,4 @@
-//! Connections of members, which are told when there is news for them.
+//! Notifies members' connections of new assignments.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -9,19 +9,19 @@ use tokio::sync::Notify;
 
 type Members = Mutex<HashMap<(GroupKey, MemberId), Arc<Notify>>>;
 
-/// Members whose connections are here.
+/// The members that are connected to this broker.
 #[derive(Clone, Default)]
 pub(super) struct Attended(Arc<Members>);
 
 impl Attended {
-    /// A member has a new assignment.
+    /// Notifies a member that it has a new assignment.
     pub(super) fn tell(&self, group: GroupKey, member: MemberId) {
         if let Some(news) = self.0.lock().get(&(group, member)) {
             news.notify_one();
         }
     }
 
-    /// From now on this connection is told, and no earlier one of the same member.
+    /// Registers a connection for a member's notifications, replacing any earlier one.
     pub(super) fn attend(&self, group: GroupKey, member: MemberId) -> Attendance {
         let (member, news) = ((group, member), Arc::new(Notify::new()));
         self.0.lock().insert(member.clone(), news.clone());
@@ -33,7 +33,7 @@ impl Attended {
     }
 }
 
-/// A connection that is told of its member's assignments until this is dropped.
+/// Receives a member's assignment notifications until it is dropped.
 pub struct Attendance {
     members: Arc<Members>,
     member: (GroupKey, MemberId),
@@ -41,7 +41,7 @@ pub struct Attendance {
 }
 
 impl Attendance {
-    /// Waits for a new assignment; a heartbeat tells which.
+    /// Waits for a new assignment. The next heartbeat returns it.
     pub async fn news(&self) {
         self.news.notified().await;
     }

@@ -12,22 +12,23 @@ use tokio::time::{Instant, timeout};
 use super::parts::MonitorParts;
 use crate::limits::GROUP_BACKUP_TIMEOUT;
 
-/// Where a restore leaves the offsets for the first start.
+/// The file in which a restore leaves the offsets for the first start.
 pub(crate) const RESTORED: &str = "restored-groups";
 
-/// What the tier has of each coordinator here.
+/// The time and content of the last backup of each local coordinator.
 #[derive(Default)]
 pub(super) struct Backup {
     written: BTreeMap<u32, (Instant, Bytes)>,
 }
 
 impl Backup {
-    /// Writes what has changed, each coordinator's at most once in a while.
+    /// Writes each coordinator's offsets if they have changed, at most once per snapshot interval.
     pub(super) async fn write(&mut self, parts: &MonitorParts, groups: &[GroupDescription]) {
         let Some(tier) = parts.tier.as_ref().filter(|tier| !tier.state.is_given_up()) else {
             return;
         };
-        // What another broker coordinates by now is for that one to write; and this one may not know yet.
+        // Without a lease, another broker may already be the coordinator, and only that one may
+        // write.
         if !parts.session.has_lease(parts.clock.now().monotonic_ms) {
             return;
         }
@@ -47,7 +48,7 @@ impl Backup {
                 .or_default()
                 .push(group.into());
         }
-        // Of a coordinator whose last group has gone, too.
+        // Also back up a coordinator whose last group was deleted.
         for partition in self.written.keys() {
             coordinators.entry(*partition).or_default();
         }
@@ -67,9 +68,9 @@ impl Backup {
             let put = tier.tier.put_groups(partition, &snapshot);
             match timeout(GROUP_BACKUP_TIMEOUT, put).await {
                 Ok(Ok(())) => drop(self.written.insert(partition, (Instant::now(), bytes))),
-                // What ails the store is a finding of the tier.
+                // Store failures are reported as tier findings.
                 Ok(Err(error)) => {
-                    tracing::debug!(%error, partition, "offsets are not in the tier yet")
+                    tracing::debug!(%error, partition, "cannot back up group offsets to the tier")
                 }
                 Err(_) => return,
             }

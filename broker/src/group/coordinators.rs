@@ -1,4 +1,4 @@
-//! Which coordinators run here, and the way to them.
+//! Starts and stops the local coordinators, and routes queries to them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use crate::findings::Finding;
 use crate::limits::{COORDINATOR_QUESTIONS_MAX, COORDINATOR_WAIT};
 use crate::metadata::MetadataHandle;
 
-/// The way to the coordinators of this broker.
+/// Handle to this broker's coordinators.
 #[derive(Default)]
 pub struct Groups {
     running: watch::Sender<BTreeMap<u32, Coordinator>>,
@@ -33,15 +33,16 @@ pub struct Groups {
     findings: Mutex<Vec<Finding>>,
 }
 
-/// A coordinator that runs. It ends when nobody can ask it any more.
+/// A running coordinator. Its task ends when all query senders are dropped.
 struct Coordinator {
-    /// The leadership under which it writes.
+    /// The leader epoch under which it writes.
     epoch: LeaderEpoch,
     questions: mpsc::Sender<Question>,
 }
 
 impl Groups {
-    /// Asks the coordinator of a partition of the groups topic. One that is about to start is waited for.
+    /// Sends a query to the coordinator of a partition of the groups topic, waiting briefly for it
+    /// to start.
     pub async fn ask_partition(
         &self,
         partition: PartitionIdx,
@@ -64,12 +65,12 @@ impl Groups {
         self.is_restoring.store(is_restoring, Ordering::Release);
     }
 
-    /// The partitions of the groups topic whose coordinators run here.
+    /// Returns the partitions of the groups topic whose coordinators run on this broker.
     pub(super) fn partitions(&self) -> Vec<u32> {
         self.running.borrow().keys().copied().collect()
     }
 
-    /// What is wrong with groups, as of the last look at them.
+    /// Returns the group findings of the last evaluation.
     pub fn findings(&self) -> Vec<Finding> {
         self.findings.lock().clone()
     }
@@ -78,13 +79,14 @@ impl Groups {
         *self.findings.lock() = findings;
     }
 
-    /// Lets a connection know when its member has a new assignment.
+    /// Registers a connection to be notified of its member's new assignments.
     pub fn attend(&self, group: GroupKey, member: MemberId) -> Attendance {
         self.attended.attend(group, member)
     }
 }
 
-/// Keeps a coordinator for each partition of the groups topic that this broker leads, until `stopped`.
+/// Runs a coordinator for each partition of the groups topic that this broker leads, until
+/// `stopped` completes.
 pub(crate) async fn run(
     groups: Arc<Groups>,
     parts: Arc<CoordinatorParts>,
@@ -126,7 +128,7 @@ pub(crate) async fn run(
     drivers.join_all().await;
 }
 
-/// The partitions of the groups topic that this broker leads, with the leadership of each.
+/// Returns the partitions of the groups topic that this broker leads, with their leader epochs.
 fn led(metadata: &MetadataHandle) -> BTreeMap<u32, LeaderEpoch> {
     let image = metadata.image();
     let topic = image.groups_topic().and_then(|id| image.topic_by_id(id));

@@ -1,4 +1,4 @@
-//! One coordinator's task.
+//! The task that drives one coordinator.
 
 use std::collections::HashMap;
 use std::ops::ControlFlow;
@@ -29,7 +29,7 @@ use crate::memory::GroupAccount;
 use crate::partition::handle::PartitionHandle;
 use crate::partition::reply::{ReplyRoute, ReplyTo, StreamReply, StreamSlot};
 
-/// Why a coordinator cannot begin.
+/// An error that prevents a coordinator from loading its groups.
 #[derive(Debug, thiserror::Error)]
 enum Unreadable {
     #[error("the partition is not open")]
@@ -40,7 +40,7 @@ enum Unreadable {
     Groups(#[from] ReplayError),
 }
 
-/// Runs a coordinator for as long as somebody can ask it.
+/// Runs a coordinator until its query channel is closed.
 pub(super) struct Driver {
     groups: Arc<Groups>,
     parts: Arc<CoordinatorParts>,
@@ -69,7 +69,7 @@ impl Driver {
                 Ok((partition, replay)) => self.coordinate(partition, replay).await,
                 Err(error) => {
                     let partition = self.partition.0;
-                    tracing::error!(%error, partition, "the groups of a partition cannot be read");
+                    tracing::error!(%error, partition, "cannot load the groups of a partition");
                     ControlFlow::Continue(())
                 }
             };
@@ -79,7 +79,7 @@ impl Driver {
         }
     }
 
-    /// Reads the groups from the log.
+    /// Loads the groups by replaying the log.
     async fn replay(&self) -> Result<(Arc<PartitionHandle>, Replay), Unreadable> {
         let partition = self.find().ok_or(Unreadable::Offline)?;
         partition.shown.opened().await;
@@ -90,7 +90,7 @@ impl Driver {
             while replay.end() < view.end() {
                 let slice = view.read(replay.end(), view.end(), COORDINATOR_READ_BYTES)?;
                 for batch in batches(slice.bytes) {
-                    replay.apply(&batch.expect("the log has verified it"))?;
+                    replay.apply(&batch.expect("the log has verified the batch"))?;
                 }
             }
             Ok(replay)
@@ -108,8 +108,8 @@ impl Driver {
         self.parts.registry.get(key).filter(|_| is_leader)
     }
 
-    /// Lets the coordinator take its turns until nobody can ask it any more, or until an append fails: then the groups
-    /// have to be read again.
+    /// Steps the coordinator until its query channel is closed, or until an append fails and the
+    /// groups must be reloaded.
     async fn coordinate(
         &mut self,
         partition: Arc<PartitionHandle>,
@@ -151,7 +151,7 @@ impl Driver {
                 Some(StreamReply { result, .. }) = outcomes.recv() => {
                     turns.appends -= 1;
                     if let Err(refusal) = result {
-                        tracing::warn!(%refusal, partition = self.partition.0, "a record of groups was refused");
+                        tracing::warn!(%refusal, partition = self.partition.0, "an append to the groups topic was rejected");
                         if refusal == replica::Refusal::StorageFull {
                             let storage = parts.storage.clone();
                             drop(spawn_blocking(move || storage.make_room_for_groups()).await);
@@ -169,7 +169,7 @@ impl Driver {
         }
     }
 
-    /// Sends everybody away for a moment.
+    /// Rejects all queries for a short backoff period.
     async fn refuse(&mut self) -> ControlFlow<()> {
         let pause = sleep(COORDINATOR_PAUSE);
         tokio::pin!(pause);
@@ -185,7 +185,7 @@ impl Driver {
     }
 }
 
-/// A coordinator, and what it waits for.
+/// A loaded coordinator with its pending queries and appends.
 struct Turns {
     groups: Arc<Groups>,
     parts: Arc<CoordinatorParts>,
@@ -194,7 +194,7 @@ struct Turns {
     waiting: HashMap<Ticket, oneshot::Sender<Result<Answer, Refusal>>>,
     next_ticket: u64,
     appended: mpsc::UnboundedSender<StreamReply>,
-    /// How many appends have no outcome yet.
+    /// Number of appends in flight.
     appends: usize,
     memory: GroupAccount,
     last_memory_warning: Option<Instant>,
@@ -208,7 +208,8 @@ impl Turns {
         (question.input)(ticket)
     }
 
-    /// Notes whose answer nobody waits for any more: the coordinator may wait for others on their behalf.
+    /// Reports cancelled queries to the coordinator, which may be waiting for other members on
+    /// their behalf.
     fn give_up(&mut self, inputs: &mut Vec<Input>) {
         let gone = self.waiting.extract_if(|_, reply| reply.is_closed());
         inputs.extend(gone.map(|(ticket, _)| Input::GivenUp(ticket)));
@@ -257,7 +258,7 @@ impl Turns {
 
     fn answer(&mut self, ticket: Ticket, answer: Result<Answer, Refusal>) {
         self.warn_if_out_of_memory(&answer);
-        // Another broker may coordinate the groups by now.
+        // Without a lease, another broker may already coordinate these groups.
         let is_cut_off = context(&self.parts).cut_off;
         let answer = answer.and_then(|answer| match is_cut_off {
             true => Err(Refusal::NotCoordinator),
@@ -289,7 +290,8 @@ impl Turns {
         }
     }
 
-    /// If this fails, the next coordinator reads more than it has to.
+    /// Advances the log start. If this fails, the next coordinator only replays more than
+    /// necessary.
     fn move_start(&self, start: Offset) {
         let handle = self.partition.clone();
         tokio::spawn(async move {
@@ -299,7 +301,7 @@ impl Turns {
         });
     }
 
-    /// Refuses everybody, and waits until nothing of this coordinator can be appended any more.
+    /// Waits for this coordinator's in-flight appends to finish, then rejects all pending queries.
     async fn abandon(mut self, outcomes: &mut mpsc::UnboundedReceiver<StreamReply>) {
         while self.appends > 0 && outcomes.recv().await.is_some() {
             self.appends -= 1;

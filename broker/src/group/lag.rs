@@ -1,4 +1,4 @@
-//! Looks at all groups from time to time: how far behind they are, for metrics, and what is wrong with them.
+//! Periodically samples the lag of all groups, for metrics and findings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -17,7 +17,7 @@ use super::windows::{Look, Place, Windows};
 use crate::limits::{GROUP_LOOK_INTERVAL, GROUP_SERIES_MAX, GROUPS_PER_LOOK};
 use crate::metrics::{GroupLag, GroupTopic};
 
-/// Looks until `stopped`.
+/// Samples the groups until `stopped` completes.
 pub(crate) async fn watch(
     coordinators: Arc<Groups>,
     parts: Arc<MonitorParts>,
@@ -44,9 +44,9 @@ pub(crate) async fn watch(
             () = &mut stopped => return,
         };
         let looking = parts.clone();
-        // Times of records are read from the disk.
+        // Record timestamps are read from the disk.
         let looked = tokio::task::spawn_blocking(move || look(&looking, &groups, &elsewhere));
-        let looks = looked.await.expect("looking does not panic");
+        let looks = looked.await.expect("sampling does not panic");
         let now_ms = parts.clock.now().monotonic_ms;
         if let Some(findings) = windows.look(now_ms, &looks) {
             coordinators.set_findings(findings);
@@ -54,7 +54,7 @@ pub(crate) async fn watch(
     }
 }
 
-/// Every group that is coordinated here.
+/// Lists all groups that this broker coordinates.
 async fn all(coordinators: &Groups) -> Vec<GroupDescription> {
     let mut groups = Vec::new();
     for partition in coordinators.partitions() {
@@ -82,7 +82,8 @@ async fn all(coordinators: &Groups) -> Vec<GroupDescription> {
     groups
 }
 
-/// Log start and high watermark of the groups' partitions that have no replica here. Asks each leader once for each topic.
+/// Returns the log start and high watermark of the groups' partitions that have no local replica.
+/// Sends one request per leader and topic.
 async fn offsets_elsewhere(
     parts: &MonitorParts,
     groups: &[GroupDescription],
@@ -110,7 +111,7 @@ async fn offsets_elsewhere(
     offsets
 }
 
-/// How far each group is; shows it as metrics too.
+/// Samples each group's progress, and publishes the lag metrics.
 fn look(
     parts: &MonitorParts,
     groups: &[GroupDescription],

@@ -1,7 +1,8 @@
-//! The coordinators of this broker: one for each partition of the groups topic that it leads.
+//! This broker's group coordinators: one for each partition of the groups topic that it leads.
 //!
-//! What happens to groups is decided in `headwater_core::group`. Here each coordinator gets a task, which brings it
-//! requests, time and topics, writes its records, and reads them again when that has failed or another leader had them.
+//! All group logic is in `headwater_core::group`. Here each coordinator gets a task that feeds it
+//! requests, time and topic metadata, appends its records, and replays the log after a failed
+//! append or a change of leader.
 
 mod attended;
 mod backup;

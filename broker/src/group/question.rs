@@ -1,12 +1,12 @@
-//! What a coordinator's task is asked.
+//! The message type of a coordinator's task.
 
 use headwater_core::group::{Answer, Input, Refusal};
 use headwater_core::replica::Ticket;
 use tokio::sync::oneshot;
 
-/// What a coordinator is asked, and where the answer goes. If it is dropped, the coordinator has gone.
+/// A query to a coordinator, with its reply channel. If it is dropped, the coordinator has stopped.
 pub(super) struct Question {
-    /// The driver chooses the ticket.
+    /// Builds the input from the ticket that the driver assigns.
     pub(super) input: Box<dyn FnOnce(Ticket) -> Input + Send>,
     pub(super) reply: oneshot::Sender<Result<Answer, Refusal>>,
 }

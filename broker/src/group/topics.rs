@@ -1,4 +1,4 @@
-//! The topics that groups can read, made once for all coordinators.
+//! The topics that groups can subscribe to, computed once for all coordinators.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use headwater_core::group::{TopicShape, Topology};
 use headwater_core::metadata::Image;
 use parking_lot::Mutex;
 
-/// The topics as of the newest image that was asked for.
+/// Caches the topology of the newest image seen so far.
 #[derive(Default)]
 pub(super) struct Topics(Mutex<(u64, Arc<Topology>)>);
 

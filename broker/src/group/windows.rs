@@ -1,4 +1,4 @@
-//! What is wrong with groups, going by how they change over some minutes. Pure.
+//! Derives group findings from how the groups change over windows of a few minutes. Does no I/O.
 
 use std::collections::BTreeMap;
 
@@ -9,33 +9,34 @@ use headwater_record::Offset;
 use crate::findings::{Finding, FindingReason};
 use crate::limits::{GROUP_ASSIGNMENTS_PER_WINDOW_MAX, GROUP_FINDINGS_MAX, GROUP_WINDOW};
 
-/// A partition of a group at one moment.
+/// A sample of a group's progress in one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Place {
-    /// `topic/partition`, for people.
+    /// `topic/partition`, for messages.
     pub(super) name: String,
-    /// Whether a member reads it.
+    /// Whether the partition is assigned to a member.
     pub(super) is_read: bool,
     pub(super) offset: Offset,
-    /// Records that wait.
+    /// Number of unconsumed records.
     pub(super) lag: u64,
 }
 
-/// A group at one moment.
+/// A sample of a group's progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Look {
     pub(super) epoch: GroupEpoch,
     pub(super) places: BTreeMap<PartitionKey, Place>,
 }
 
-/// A partition over one window.
+/// Statistics of one partition over one window.
 struct Course {
     offset_before: Offset,
-    /// A member has read it since the window began. False if it was first seen later.
+    /// Whether the partition has been assigned since the window started. False if it was first seen
+    /// later.
     is_read_throughout: bool,
     lag_least: u64,
     lag_most: u64,
-    /// Of the window before.
+    /// The maximum lag in the previous window.
     lag_most_before: Option<u64>,
 }
 
@@ -44,7 +45,7 @@ struct Group {
     partitions: BTreeMap<PartitionKey, Course>,
 }
 
-/// All groups over the present window.
+/// Statistics of all groups over the current window.
 #[derive(Default)]
 pub(super) struct Windows {
     groups: BTreeMap<GroupKey, Group>,
@@ -52,7 +53,7 @@ pub(super) struct Windows {
 }
 
 impl Windows {
-    /// Takes a look at all groups; what was found, if that ends a window.
+    /// Records a sample of all groups. Returns the findings if the sample ends a window.
     pub(super) fn look(
         &mut self,
         now_ms: u64,
@@ -88,14 +89,14 @@ impl Windows {
         }
         let mut findings = Vec::new();
         for (key, look) in looks {
-            let group = self.groups.get_mut(key).expect("it was looked at just now");
+            let group = self.groups.get_mut(key).expect("the group was just sampled");
             findings.extend(group.judge(key, look));
             group.epoch_before = look.epoch;
             for (partition, place) in &look.places {
                 let course = group
                     .partitions
                     .get_mut(partition)
-                    .expect("it was looked at");
+                    .expect("the partition was just sampled");
                 *course = Course::begin(place, Some(course.lag_most));
             }
         }
@@ -109,7 +110,7 @@ impl Course {
         Course {
             offset_before: place.offset,
             is_read_throughout: place.is_read,
-            // That of this moment belongs to the window before.
+            // The current lag belongs to the previous window.
             lag_least: u64::MAX,
             lag_most: place.lag,
             lag_most_before,
@@ -158,11 +159,11 @@ impl Group {
                 format!("has committed nothing after offset {offset} for {minutes} minutes")
             }
             _ => format!(
-                "falls behind faster than it reads, for {} minutes",
+                "has been falling behind for {} minutes",
                 2 * minutes
             ),
         };
-        let message = format!("{what} in {name}, where {lag} records wait");
+        let message = format!("{what} in {name}, where the lag is {lag} records");
         Some(Finding::new(reason, key.as_str(), message))
     }
 }
@@ -176,7 +177,8 @@ mod tests {
 
     const MINUTE_MS: u64 = 60_000;
 
-    /// Looks each minute at a group whose partition has these offsets and lags; what is found in the end.
+    /// Samples a group once a minute with the given offsets and lags, and returns the last
+    /// findings.
     fn after(courses: &[(u64, u64)], assignments_a_minute: u64) -> Vec<String> {
         let mut windows = Windows::default();
         let group = GroupKey::new("shop", "billing").unwrap();
@@ -231,12 +233,12 @@ mod tests {
         assert_eq!(
             after(&stuck, 0),
             [
-                "GROUP_STUCK has committed nothing after offset 7 for 5 minutes in shop/orders/3, where 151 records wait"
+                "GROUP_STUCK has committed nothing after offset 7 for 5 minutes in shop/orders/3, where the lag is 151 records"
             ]
         );
         let slow: Vec<_> = minutes().map(|minute| (minute, 10 * minute + 1)).collect();
         assert!(
-            after(&slow, 0)[0].starts_with("GROUP_LAG_GROWS falls behind"),
+            after(&slow, 0)[0].starts_with("GROUP_LAG_GROWS has been falling behind"),
             "{:?}",
             after(&slow, 0)
         );

@@ -1,8 +1,8 @@
-//! `Consume`: a member of a group.
+//! `Consume`: the stream of one group member.
 //!
-//! A task speaks for the member: it listens to the client, asks the group's coordinator, and says what the member reads.
-//! The records are read where they are sent ([`answers`]), so that signs of life and commits count however slowly the
-//! client takes its records.
+//! A task acts for the member: it receives the client's messages, calls the group's coordinator and
+//! passes on the member's assignment. Records are read by the response stream ([`responses`]), so
+//! that heartbeats and commits are processed however slowly the client reads.
 
 mod answers;
 mod member;
@@ -28,7 +28,8 @@ use crate::error::BrokerError;
 use crate::facade::Broker;
 use crate::memory::Held;
 
-/// News that wait until the client takes what was said before; then the client is heard no more.
+/// Maximum number of events queued for the response stream. While the queue is full, the client's
+/// messages are not read.
 const NEWS_MAX: usize = 64;
 
 /// Serves one stream.
@@ -42,7 +43,7 @@ pub(super) fn run(
     futures::stream::once(join(broker, principal, origin, held, requests)).try_flatten()
 }
 
-/// Joins the group; then both sides go on by themselves.
+/// Joins the group, then runs the request and response sides independently.
 async fn join(
     broker: Arc<Broker>,
     principal: Principal,

@@ -97,12 +97,12 @@ impl ConsumerService for Service {
 
     type ConsumeStream = Empty<Result<v1::ConsumeResponse, Status>>;
 
-    /// Never called: `Direct` answers it.
+    /// Never called: `ZeroCopyRoutes` handles this method.
     async fn consume(
         &self,
         _: Request<Streaming<v1::ConsumeRequest>>,
     ) -> Result<Response<Self::ConsumeStream>, Status> {
-        Err(Status::unimplemented("Consume has a route of its own"))
+        Err(Status::unimplemented("Consume is served by a separate route"))
     }
 }
 

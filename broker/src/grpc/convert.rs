@@ -1,5 +1,5 @@
-//! Wire messages to domain types, once, at the edge. What cannot be said in the domain's types is
-//! refused here, naming the field.
+//! Converts wire messages to domain types, once, at the edge. A value that the domain types cannot
+//! represent is rejected with an error that names the field.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::replica::Acks;
@@ -13,7 +13,7 @@ use crate::partition::read::Position;
 pub(super) use crate::rpc::convert::position_to_wire;
 use crate::rpc::convert::stored_record;
 
-/// Ids of brokers for an answer.
+/// Converts broker ids for a response.
 pub(super) fn broker_ids(brokers: &[BrokerId]) -> Vec<i32> {
     brokers.iter().map(|broker| broker.0 as i32).collect()
 }
@@ -30,7 +30,7 @@ pub(super) fn acks(acks: i32) -> Result<Acks, BrokerError> {
     }
 }
 
-/// `None` for unspecified.
+/// Returns `None` if the compression is unspecified.
 pub(super) fn compression(compression: i32) -> Result<Option<Compression>, BrokerError> {
     Ok(match v1::Compression::try_from(compression) {
         Ok(v1::Compression::Unspecified) => None,
@@ -116,7 +116,7 @@ pub(super) fn producer(
     }
 }
 
-/// Records with whether each has a time of its own.
+/// Converts records, each paired with whether it has its own timestamp.
 pub(super) fn records(records: Vec<v1::Record>) -> Result<Vec<(Record, bool)>, BrokerError> {
     records
         .into_iter()
@@ -161,7 +161,7 @@ pub(super) fn record_to_wire(stored: StoredRecord, partition: u32) -> v1::Record
     }
 }
 
-/// A unary produce of plain records.
+/// Converts a unary produce request with plain records.
 pub(super) fn records_request(request: v1::ProduceRequest) -> Result<RecordsRequest, BrokerError> {
     if request.records.is_empty() {
         return Err(BrokerError::invalid(
@@ -191,7 +191,7 @@ pub(super) fn records_request(request: v1::ProduceRequest) -> Result<RecordsRequ
     })
 }
 
-/// A unary produce of one batch: what means nothing beside it is refused.
+/// Validates a unary produce request with a batch, rejecting fields that do not apply to one.
 pub(super) fn only_batch(request: &v1::ProduceRequest) -> Result<(), BrokerError> {
     let conflicts = [
         (
@@ -226,7 +226,7 @@ pub(super) fn only_batch(request: &v1::ProduceRequest) -> Result<(), BrokerError
     }
 }
 
-/// Requests name at least one partition and not too many.
+/// Checks that a request has at least one entry and at most `REQUEST_PARTITIONS_MAX`.
 pub(super) fn check_count(field: &str, count: usize) -> Result<(), BrokerError> {
     match count {
         0 => Err(BrokerError::invalid(field, "at least one is required")),
@@ -238,7 +238,7 @@ pub(super) fn check_count(field: &str, count: usize) -> Result<(), BrokerError> 
     }
 }
 
-/// A count of bytes or milliseconds; 0 is `default`.
+/// Converts a count of bytes or milliseconds; 0 selects `default`.
 pub(super) fn size(field: &str, value: i32, default: usize) -> Result<usize, BrokerError> {
     match usize::try_from(value) {
         Ok(0) => Ok(default),

@@ -1,4 +1,4 @@
-//! The places of a stream in its partitions, which are read in turn.
+//! A stream's read positions in its partitions, which are read round-robin.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -22,17 +22,18 @@ use crate::net::Cutoff;
 use crate::partition::read::{Bounds, Position};
 use crate::partition::wait::Waiter;
 
-/// A partition on its way.
+/// The read position in one partition.
 pub(super) struct Cursor {
     pub(super) partition: Route,
     pub(super) next_offset: Offset,
-    /// Stop here, if the stream ends at all.
+    /// The offset to stop at, if the stream is bounded.
     pub(super) until: Option<Offset>,
     /// The partition's offsets when it was last read.
     bounds: Option<Bounds>,
-    /// Tells the waiter when to look again at a partition that another broker leads, or nobody.
+    /// While set, the cursor is idle. The task wakes the waiter when a remote or leaderless
+    /// partition should be read again.
     rests: Option<AbortOnDropHandle<()>>,
-    /// Since when its leader is looked for.
+    /// The time since which the leader has been unknown.
     lost_since: Option<Instant>,
 }
 
@@ -52,7 +53,7 @@ impl Cursor {
         self.until.is_some_and(|end| self.next_offset >= end)
     }
 
-    /// Where it is, without data.
+    /// Reports the cursor's position, without records.
     pub(super) fn place(&self) -> v1::PartitionData {
         let fetched = FetchedPartition {
             bounds: self.partition.bounds().or(self.bounds),
@@ -62,7 +63,7 @@ impl Cursor {
         fetched::data((&self.partition).into(), fetched)
     }
 
-    /// Whether there is something to read. What is wrong with the partition, reading tells.
+    /// Whether there is something to read. Also true on an error, so that the read reports it.
     fn is_behind(&self) -> bool {
         match &self.partition {
             _ if self.rests.is_some() => false,
@@ -75,14 +76,14 @@ impl Cursor {
     }
 }
 
-/// Partitions by numbers of their own.
+/// A stream's cursors, keyed by stream-local numbers.
 #[derive(Default)]
 pub(super) struct Cursors {
     cursors: BTreeMap<usize, Cursor>,
     next_number: usize,
-    /// Those that may have data, each in turn, so that none waits for ever.
+    /// Round-robin queue of the cursors that may have data, so that none is starved.
     ready: VecDeque<usize>,
-    /// Told of data in the others.
+    /// Woken when one of the other cursors has data.
     waiter: Arc<Waiter>,
 }
 
@@ -97,7 +98,6 @@ impl Cursors {
         self.cursors.values()
     }
 
-    /// Takes a partition out.
     pub(super) fn remove(&mut self, key: PartitionKey) -> Option<Cursor> {
         let is_it = |(_, cursor): &(&usize, &Cursor)| cursor.partition.key() == key;
         let number = *self.cursors.iter().find(is_it)?.0;
@@ -106,7 +106,7 @@ impl Cursors {
 
     pub(super) fn get_mut(&mut self, number: usize) -> &mut Cursor {
         let cursor = self.cursors.get_mut(&number);
-        cursor.expect("it was handed out just now")
+        cursor.expect("the cursor number was just returned")
     }
 
     /// Waits for data in a partition that had none.
@@ -119,7 +119,8 @@ impl Cursors {
         }
     }
 
-    /// The next partition in turn that has data. One that has none is waited for, unless the stream ends there.
+    /// Returns the next cursor that has data, round-robin. A cursor without data is registered with
+    /// the waiter, unless it has reached its end.
     pub(super) fn next_behind(&mut self) -> Option<usize> {
         while let Some(number) = self.ready.pop_front() {
             let cursor = self.cursors.get(&number);
@@ -130,7 +131,7 @@ impl Cursors {
                 if let Route::Here(partition) = &cursor.partition {
                     partition.handle.shown.watch(&self.waiter, number);
                 }
-                // What came before it was watched would wake nobody.
+                // Check again: data that arrived before the registration wakes no waiter.
                 if !cursor.is_behind() {
                     continue;
                 }
@@ -142,19 +143,20 @@ impl Cursors {
     }
 }
 
-/// How a stream reads.
+/// The read settings of a stream.
 pub(super) struct Reading {
     pub(super) principal: Principal,
-    /// Plain records, not batches.
+    /// Whether to return plain records instead of batches.
     pub(super) records: bool,
     pub(super) bytes_max: usize,
     pub(super) reader: Cutoff,
-    /// Memory of the messages on their way.
+    /// Memory held by in-flight messages.
     pub(super) held: Held,
 }
 
 impl Reading {
-    /// Reads what is there of a partition from its place on; `None` if that is nothing, or its leader is looked for.
+    /// Reads the available records at a cursor's position. Returns `None` if there are none, or
+    /// while the leader is being looked up.
     pub(super) async fn read(
         &self,
         broker: &Arc<Broker>,
@@ -178,7 +180,7 @@ impl Reading {
             reader: self.reader.clone(),
         };
         let (mut fetched, memory) = broker.fetch(fetch).await;
-        let mut fetched = fetched.pop().expect("one entry, one answer");
+        let mut fetched = fetched.pop().expect("one result per entry");
         cursor.bounds = fetched.bounds.or(cursor.bounds);
         match fetched.result {
             Err(error) => {
@@ -210,7 +212,8 @@ impl Reading {
         Some(fetched)
     }
 
-    /// Whether somebody else leads the partition by now, or is about to. Who goes to leaders himself is told so.
+    /// Whether to retry because leadership has moved or is about to; also updates the cursor's
+    /// route. A direct client gets the error instead.
     fn waits_for_leader(&self, broker: &Broker, cursor: &mut Cursor, error: &BrokerError) -> bool {
         let is_led_elsewhere =
             matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline);
@@ -224,7 +227,8 @@ impl Reading {
     }
 }
 
-/// Waits until there is something behind a place, or something is wrong: reading tells what.
+/// Wakes the cursor once there are records after its position, or an error. The next read returns
+/// either.
 async fn wait(broker: Arc<Broker>, entry: FetchEntry, waiter: Arc<Waiter>, number: usize) {
     let wait = FetchRequest {
         entries: vec![Ok(entry)],

@@ -1,4 +1,5 @@
-//! The calls that carry batches, answered without the generated servers: those copy each message once more.
+//! Serves the methods that carry batches without the generated servers, which copy each message
+//! once more.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -19,7 +20,7 @@ use crate::limits::{READ_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX};
 use crate::memory::Held;
 use crate::rpc::answer;
 
-/// Stands before a generated server, and leaves all other calls to it.
+/// Wraps a generated server, and passes all other methods to it.
 #[derive(Clone)]
 pub(super) struct Direct<S> {
     pub(super) service: Service,
@@ -92,7 +93,7 @@ where
     }
 }
 
-/// The request of a call that has one.
+/// Reads the single request message of a unary or server-streaming call.
 async fn only_message<M: Message + Default>(
     request: http::Request<Body>,
     bytes_max: usize,

@@ -1,4 +1,5 @@
-//! Counts what a request holds many of before it is decoded: an element of two bytes takes a hundred in memory.
+//! Limits the repeated elements of a request before it is decoded: an element of two bytes on the
+//! wire takes a hundred in memory.
 
 use bytes::Buf;
 use prost::DecodeError;
@@ -8,27 +9,27 @@ use tonic::Status;
 use crate::error::BrokerError;
 use crate::limits::{PLAIN_RECORDS_MAX, REQUEST_PARTITIONS_MAX};
 
-/// A `ProduceRequest`: its records and their headers.
+/// Limits the records and headers of a `ProduceRequest`.
 pub(super) fn of_produce(message: &mut dyn Buf) -> Result<(), Status> {
     records(message, &[8, 3])
 }
 
-/// A `ProduceStreamRequest`: the records of its batch and their headers.
+/// Limits the records and headers of a `ProduceStreamRequest`.
 pub(super) fn of_produce_stream(message: &mut dyn Buf) -> Result<(), Status> {
     records(message, &[2, 8, 3])
 }
 
-/// A `FetchRequest`: its partitions.
+/// Limits the partitions of a `FetchRequest`.
 pub(super) fn of_fetch(message: &mut dyn Buf) -> Result<(), Status> {
     partitions(message, "partitions", &[1])
 }
 
-/// A `SubscribeRequest`: its subscriptions and their partitions.
+/// Limits the subscriptions and partitions of a `SubscribeRequest`.
 pub(super) fn of_subscribe(message: &mut dyn Buf) -> Result<(), Status> {
     partitions(message, "subscriptions", &[1, 3])
 }
 
-/// A `ConsumeRequest`: the offsets of its commit.
+/// Limits the committed offsets of a `ConsumeRequest`.
 pub(super) fn of_consume(message: &mut dyn Buf) -> Result<(), Status> {
     partitions(message, "commit.offsets", &[4, 2])
 }
@@ -39,7 +40,7 @@ fn records(message: &mut dyn Buf, path: &[u32]) -> Result<(), Status> {
 }
 
 fn partitions(message: &mut dyn Buf, field: &str, path: &[u32]) -> Result<(), Status> {
-    // Each may come with a topic of its own.
+    // Each partition may come with its own topic entry.
     let max = 2 * REQUEST_PARTITIONS_MAX;
     at_most(max, field, "spread them over several calls", message, path)
 }
@@ -59,7 +60,8 @@ fn at_most(
     Err(BrokerError::invalid(field, message).into())
 }
 
-/// How many messages are in fields with the path's first number, and in these with the numbers that follow. Stops behind `max`.
+/// Counts the messages in the field numbered `path[0]` and, recursively, those along the rest of
+/// `path` inside them. Stops once the count exceeds `max`.
 fn count(mut message: &mut dyn Buf, path: &[u32], max: usize) -> Result<usize, DecodeError> {
     let Some((wanted, inner)) = path.split_first() else {
         message.advance(message.remaining());

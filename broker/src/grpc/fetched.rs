@@ -1,4 +1,4 @@
-//! What was read, in the form of the wire.
+//! Converts fetch results to wire messages.
 
 use headwater_proto::v1;
 
@@ -6,7 +6,7 @@ use super::{convert, status};
 use crate::error::BrokerError;
 use crate::facade::{FetchedPartition, Payload, Route};
 
-/// Whether plain records are asked for.
+/// Whether the encoding requests plain records.
 pub(super) fn encoding(encoding: i32) -> Result<bool, BrokerError> {
     match v1::Encoding::try_from(encoding) {
         Ok(v1::Encoding::Unspecified | v1::Encoding::Records) => Ok(true),
@@ -18,10 +18,10 @@ pub(super) fn encoding(encoding: i32) -> Result<bool, BrokerError> {
     }
 }
 
-/// What stands for a partition in an answer.
+/// Identifies a partition in a response.
 pub(super) struct Named {
     pub(super) topic: String,
-    /// Empty if it is not known.
+    /// Empty if unknown.
     pub(super) topic_id: String,
     pub(super) partition: i32,
 }
@@ -36,7 +36,7 @@ impl From<&Route> for Named {
     }
 }
 
-/// The wire form of what one partition gave.
+/// Converts one partition's fetch result.
 pub(super) fn data(name: Named, fetched: FetchedPartition) -> v1::PartitionData {
     let mut data = v1::PartitionData {
         topic: name.topic,

@@ -29,7 +29,8 @@ impl GroupService for Service {
             token => Some(page_token(token)?),
         };
         let mut groups = Vec::new();
-        // A page of which few are in the wanted states goes on with the next ones.
+        // If too few groups of a page are in the requested states, fill it from the following
+        // pages.
         let next = loop {
             let listed = self
                 .broker
@@ -219,7 +220,7 @@ impl Service {
     }
 }
 
-/// The last group of the page before, as it was given out.
+/// Parses a page token, which is the key of the previous page's last group.
 fn page_token(token: &str) -> Result<GroupKey, BrokerError> {
     let key = token
         .split_once('/')

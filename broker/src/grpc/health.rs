@@ -34,7 +34,7 @@ impl Service {
         let own = self.broker.health(principal)?;
         let own = response(own.into_iter().map(to_wire).collect(), Vec::new());
         let others = self.broker.remote().other_brokers();
-        // The operator asks each broker itself.
+        // The operator queries each broker itself.
         if principal.is_direct() || *principal == Principal::operator() || others.is_empty() {
             return Ok(own);
         }
@@ -57,7 +57,7 @@ impl Service {
     }
 }
 
-/// The first response is this broker's own.
+/// The first response must be this broker's.
 fn merge(
     responses: Responses<v1::GetHealthResponse>,
     node_name: impl Fn(BrokerId) -> String,
@@ -97,7 +97,7 @@ fn merge(
     }
     for v1::UnansweredBroker { broker_id, error } in &unanswered {
         let name = node_name(BrokerId(*broker_id as u32));
-        let message = format!("broker {broker_id} did not answer broker {own}: {error}");
+        let message = format!("broker {broker_id} did not respond to broker {own}: {error}");
         let is_fenced = |it: &v1::Finding| is(it, Reason::BrokerFenced) && it.subject == name;
         if !findings.iter().any(is_fenced) {
             let unreachable = Finding::new(Reason::BrokerUnreachable, name, message);

@@ -1,5 +1,5 @@
-//! The internal listener: who holds the cluster's secret may ask who this broker is, form or join a
-//! cluster, and, once it serves, do what the public services do.
+//! The internal listener. A caller with the cluster secret can query this broker's identity, make
+//! it form or join a cluster and, once it serves, call the public services.
 
 use std::future::Future;
 use std::sync::{Arc, OnceLock};
@@ -52,15 +52,14 @@ use crate::rpc::Uncopied;
 use crate::secret::Secret;
 use crate::standing::{Admission, Member, Standing, Station};
 
-/// What others are answered with, as soon as it is there.
+/// The dependencies of the internal services. Each becomes available during startup.
 pub(crate) struct Answering {
-    /// The way to other brokers.
     pub(crate) peers: Arc<Peers>,
-    /// For the quorum.
+    /// Needed by the quorum service.
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
-    /// For the public services.
+    /// Needed by the public services.
     pub(crate) serving: watch::Receiver<Option<Serving>>,
-    /// Turns true when no client is served any more.
+    /// Becomes `true` when the broker stops serving clients.
     pub(crate) unserved: watch::Receiver<bool>,
 }
 
@@ -72,7 +71,7 @@ pub(crate) struct Serving {
     pub(crate) findings: Findings,
 }
 
-/// Serves until `stopped`.
+/// Serves until `stopped` completes.
 pub(crate) async fn serve(
     listener: TcpListener,
     settings: Arc<Settings>,
@@ -150,7 +149,8 @@ pub(crate) async fn serve(
     }
 }
 
-/// Admits each broker's connections twice over, because a broken one counts until its keepalive fails.
+/// Raises the connection limit as brokers join. Allows twice each broker's connections, because a
+/// broken connection counts until its keepalive fails.
 async fn grow_with_cluster(places: Places, mut metadata: watch::Receiver<Option<MetadataHandle>>) {
     let opened = metadata.wait_for(Option::is_some).await.ok();
     let Some(metadata) = opened.and_then(|metadata| metadata.clone()) else {
@@ -167,7 +167,7 @@ async fn grow_with_cluster(places: Places, mut metadata: watch::Receiver<Option<
     }
 }
 
-/// What a broker does once it serves.
+/// Builds the services that are available once the broker serves.
 fn services_of(serving: Serving, unserved: watch::Receiver<bool>) -> Routes {
     let Serving {
         broker,
@@ -301,7 +301,7 @@ impl BrokerService for Internal {
 }
 
 impl Internal {
-    /// Tells startup how to become part of a cluster, and waits until the data directory belongs to it.
+    /// Tells startup to form or join a cluster, and waits until the data directory belongs to it.
     async fn admit(
         &self,
         cluster_id: &str,
@@ -328,7 +328,7 @@ impl Internal {
             return Err(refused(Reason::DiskNotEmpty, message));
         }
         if before.is_none_or(|before| before == cluster) {
-            // Whoever comes second waits for the outcome of the first.
+            // If another admission is already pending, wait for its outcome.
             let _ = self.member.admissions.try_send(admission(cluster));
         }
         let known = standing.wait_for(|now| now.cluster.is_some());
@@ -341,7 +341,8 @@ impl Internal {
     }
 }
 
-/// What a start with this file, and the settings among the variables of this process, would do.
+/// Validates a configuration file together with this process's environment variables, as a start
+/// would.
 fn check(yaml: String) -> anyhow::Result<Settings> {
     let names = KEYS.iter().map(Key::variable);
     let variables = names.filter_map(|name| std::env::var(&name).ok().map(|text| (name, text)));

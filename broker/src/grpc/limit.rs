@@ -1,4 +1,4 @@
-//! What belongs to the transport of calls: deadlines, times, memory of answers on their way.
+//! Transport concerns of calls: deadlines, latency metrics and the memory of in-flight responses.
 
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -18,7 +18,7 @@ use crate::memory::Held;
 use crate::metrics::Metrics;
 use crate::net::{Connection, Cutoff};
 
-/// Calls whose time until the answer begins is measured: those with one answer.
+/// The unary methods, for which the time until the response starts is measured.
 const METHODS: [&str; 24] = [
     "/Produce",
     "/InitProducer",
@@ -46,7 +46,7 @@ const METHODS: [&str; 24] = [
     "/Check",
 ];
 
-/// How long the caller waits for the answer, less a margin for the way back.
+/// Returns the caller's timeout, less a margin for delivering the response.
 pub(super) fn deadline(metadata: &MetadataMap) -> Option<Duration> {
     let text = metadata.get("grpc-timeout")?.to_str().ok()?;
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
@@ -63,11 +63,11 @@ pub(super) fn deadline(metadata: &MetadataMap) -> Option<Duration> {
     Some(timeout.saturating_sub(DEADLINE_MARGIN.max(timeout / 10)))
 }
 
-/// The connection that a call came by.
+/// The connection on which a call arrived.
 #[derive(Clone, Default)]
 pub(crate) struct Origin {
     pub(super) address: Option<SocketAddr>,
-    /// Ends it.
+    /// Closes the connection.
     pub(super) cutoff: Cutoff,
 }
 
@@ -89,7 +89,7 @@ impl Connected for Connection {
     }
 }
 
-/// Measures calls, and ties what an answer has [`Held`] to its bytes.
+/// Measures call latency, and ties a response's [`Held`] memory to the lifetime of its bytes.
 #[derive(Clone)]
 pub(super) struct AnswerLayer {
     pub(super) metrics: Metrics,
@@ -137,7 +137,7 @@ where
             if let Some(method) = method {
                 metrics.observe_request(method.trim_start_matches('/'), started.elapsed());
             }
-            // A generated server says what is wrong with a request's bytes without a reason.
+            // Generated servers report undecodable requests without a reason; add one.
             if let Some(status) = Status::from_header_map(response.headers()) {
                 *response.headers_mut() = status::of_request(status)
                     .into_http::<()>()
@@ -151,7 +151,7 @@ where
     }
 }
 
-/// A body whose bytes hold their memory.
+/// A response body whose bytes hold their memory reservation.
 pub(super) struct HoldBody<B> {
     inner: B,
     held: Option<Held>,

@@ -32,19 +32,19 @@ use crate::auth::Principal;
 use crate::facade::Broker;
 use crate::rpc::status;
 
-/// The header of clients that go to other brokers themselves: what this one cannot do is not handed on for them, but
-/// refused with the address of the broker that can.
+/// Header sent by clients that connect to other brokers themselves. Their requests are not
+/// forwarded, but rejected with the address of the responsible broker.
 const DIRECT: &str = "headwater-direct";
 
-/// What every service holds.
+/// State shared by all services.
 #[derive(Clone)]
 struct Service {
     broker: Arc<Broker>,
 }
 
 impl Service {
-    /// Who is calling: whom the listener has recognised. Until clients authenticate, nobody in
-    /// particular.
+    /// Returns the principal that the listener has authenticated, or the anonymous one: clients do
+    /// not authenticate yet.
     fn principal<T>(&self, request: &tonic::Request<T>) -> Principal {
         let known = request.extensions().get::<Principal>().cloned();
         known.unwrap_or_else(|| {

@@ -1,4 +1,4 @@
-//! Partitions and committed offsets as requests and answers about groups name them.
+//! Converts the partitions and committed offsets in group requests and responses.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
 use crate::facade::Broker;
 
-/// Looks partitions up. A topic without any is meant as a whole.
+/// Looks up partitions. A topic with an empty partition list stands for all its partitions.
 pub(super) fn partitions(
     broker: &Broker,
     principal: &Principal,
@@ -22,7 +22,7 @@ pub(super) fn partitions(
     let (mut keys, mut whole) = (Vec::new(), BTreeSet::new());
     for v1::TopicPartitions { topic, partitions } in asked {
         match partitions.as_slice() {
-            // Else a small request that repeats a name would get a huge answer.
+            // Deduplicate, or a small request that repeats a name would get a huge response.
             [] if !whole.insert(topic) => {}
             [] => keys.extend(broker.partition_keys(principal, action, topic)?),
             partitions => {
@@ -35,7 +35,7 @@ pub(super) fn partitions(
     Ok(keys)
 }
 
-/// Partitions by topic, for an answer. Those of topics that have gone are left out.
+/// Groups partitions by topic for a response, omitting those of deleted topics.
 pub(super) fn by_topic(broker: &Broker, partitions: &[PartitionKey]) -> Vec<v1::TopicPartitions> {
     let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for key in partitions {
@@ -49,7 +49,7 @@ pub(super) fn by_topic(broker: &Broker, partitions: &[PartitionKey]) -> Vec<v1::
         .collect()
 }
 
-/// Commits offsets, each judged alone.
+/// Commits offsets. Each is validated separately and has its own result.
 pub(super) async fn commit(
     broker: &Broker,
     principal: &Principal,
@@ -88,7 +88,7 @@ pub(super) async fn commit(
         offsets: committed,
     };
     let Answer::Partitions(results) = broker.ask_group(principal, group, request).await? else {
-        unreachable!("a commit is answered for each partition");
+        unreachable!("a commit returns a result for each partition");
     };
     for (place, result) in places.into_iter().zip(results) {
         answers[place].error = result.err().map(|refusal| status::entry(&refusal.into()));
@@ -114,7 +114,7 @@ fn read(
     Ok((key, committed))
 }
 
-/// A committed offset as answers have it.
+/// Converts a committed offset for a response.
 pub(super) fn to_wire(
     topic: String,
     partition: u32,

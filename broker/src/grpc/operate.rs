@@ -1,4 +1,4 @@
-//! Operations on brokers: messages to domain terms and back.
+//! Converts administrative operations on brokers between wire messages and domain types.
 
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::{Image, ReplicaMove};
@@ -12,7 +12,7 @@ use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
 
 impl Service {
-    /// Begins an operation on one broker.
+    /// Starts an operation on one broker.
     pub(super) async fn operate_on(
         &self,
         principal: &Principal,
@@ -101,7 +101,7 @@ impl Service {
     }
 }
 
-/// The broker that a request names.
+/// Parses a broker id in a request field.
 pub(super) fn named(field: &str, id: i32) -> Result<BrokerId, BrokerError> {
     match u32::try_from(id) {
         Ok(id) if id > 0 => Ok(BrokerId(id)),

@@ -45,7 +45,7 @@ impl ProducerService for Service {
             };
             vec![self.broker.produce(request).await]
         };
-        // A call that failed as a whole says so as a status; one that failed in part, in the acks.
+        // A total failure is returned as the call's status; a partial one is reported in the acks.
         if let [
             Produced {
                 result: Err(error), ..
@@ -65,13 +65,13 @@ impl ProducerService for Service {
 
     type ProduceStreamStream = Empty<Result<v1::ProduceStreamResponse, Status>>;
 
-    /// Never called: `Direct` answers it.
+    /// Never called: a zero-copy route handles this method.
     async fn produce_stream(
         &self,
         _: Request<Streaming<v1::ProduceStreamRequest>>,
     ) -> Result<Response<Self::ProduceStreamStream>, Status> {
         Err(Status::unimplemented(
-            "ProduceStream has a route of its own",
+            "ProduceStream is served by a separate route",
         ))
     }
 
@@ -90,7 +90,7 @@ impl ProducerService for Service {
     }
 }
 
-/// The wire form of what became of one partition's part.
+/// Converts one partition's produce result.
 pub(super) fn ack(part: &Produced, hide_offsets: bool) -> v1::PartitionAck {
     let failed = |error: &BrokerError| v1::PartitionAck {
         partition: part.partition as i32,

@@ -1,4 +1,4 @@
-//! Reports the quorum as the best informed broker sees it.
+//! Reports the quorum's status from the broker with the most current view.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,23 +15,23 @@ use crate::facade::Broker;
 use crate::limits::REPORT_TIMEOUT;
 use crate::peer::fan_out::Responses;
 
-/// The quorum as its leader sees it, or else the best informed broker.
+/// The quorum's status according to its leader, or else the broker with the most current view.
 pub(crate) struct QuorumView {
     pub(crate) leader: Option<BrokerId>,
     pub(crate) term: u64,
     pub(crate) voters: BTreeMap<BrokerId, VoterView>,
 }
 
-/// Each field is `None` if the leader does not know it.
+/// A voter's progress. Each field is `None` if the leader does not know it.
 #[derive(Default)]
 pub(crate) struct VoterView {
-    /// The time since its last response to the leader.
+    /// Time since the voter's last response to the leader.
     pub(crate) silent_ms: Option<i64>,
-    /// Committed entries that it lacks.
+    /// Number of committed entries that the voter lacks.
     pub(crate) lag: Option<i64>,
 }
 
-/// Asks all brokers, since only the leader knows the progress of the voters.
+/// Queries all brokers, since only the leader knows the voters' progress.
 pub(crate) async fn quorum_view(broker: &Arc<Broker>) -> QuorumView {
     let service = Service {
         broker: broker.clone(),
@@ -90,7 +90,7 @@ impl Service {
             lag_entries: progress.lag.map(|lag| lag as i64),
         };
         let mut progress = quorum.progress;
-        // A broker that is alone has no quorum to ask.
+        // A single broker runs no quorum that would report its progress.
         if quorum.leader == Some(own) {
             progress.entry(own).or_insert(Progress {
                 responded_ms: Some(now_ms),
@@ -110,7 +110,8 @@ impl Service {
     }
 }
 
-/// Prefers contact with the quorum, then the higher term, then the leader, then this broker.
+/// Prefers a view from within the quorum, then the higher term, then the leader's, then this
+/// broker's.
 fn best_view(
     own: v1::GetQuorumResponse,
     responses: Responses<v1::GetQuorumResponse>,

@@ -24,7 +24,7 @@ use crate::limits::{
 use crate::metrics::Metrics;
 use crate::net::Incoming;
 
-/// Names under which `grpc.health.v1` says whether this broker serves.
+/// Service names under which `grpc.health.v1` reports whether this broker serves.
 const SERVING: [&str; 8] = [
     "",
     "readiness",
@@ -36,7 +36,7 @@ const SERVING: [&str; 8] = [
     "headwater.v1.GroupService",
 ];
 
-/// Serves until `stopped`, then lets calls under way end.
+/// Serves until `stopped` completes, then lets in-flight calls finish.
 pub(crate) async fn serve(
     broker: Arc<Broker>,
     settings: Arc<Settings>,
@@ -45,7 +45,7 @@ pub(crate) async fn serve(
     stopped: impl Future<Output = ()>,
 ) {
     let limits = &settings.limits;
-    // What a client may send before anybody has asked the in-flight budget.
+    // The window limits what a client can send before the in-flight memory budget applies.
     let window = u32::try_from(settings.memory.produce_bytes / 4).unwrap_or(u32::MAX);
     let window = window.clamp(
         HTTP2_CONNECTION_WINDOW_BYTES_MIN,

@@ -1,9 +1,9 @@
-//! `ProduceStream`: batches in, coalesced acks out, in order for each partition.
+//! `ProduceStream`: receives batches and sends coalesced acks, in order for each partition.
 //!
-//! A task reads the client's messages; answers are made where they are sent. Between stands a lane for each
-//! partition: what was sent, in order, until it is answered. A batch takes its bytes of the
-//! client's credit (checked, never waited for) and of the broker's in-flight budget (waited for:
-//! the client's window then closes) and gives both back with its ack.
+//! A task reads the client's messages, and the response stream builds the acks. They share a queue
+//! for each partition, which holds the batches in order until they are acknowledged. A batch
+//! consumes the client's credit (checked, never awaited) and the broker's in-flight budget
+//! (awaited, which closes the client's flow control window). Its ack releases both.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -34,34 +34,34 @@ use crate::limits::{
 };
 use crate::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 
-/// A batch until it is answered.
+/// A batch that is not yet acknowledged.
 struct InFlight {
     index: u64,
     request_seq: i64,
     bytes: usize,
     records: u32,
     result: Option<Result<Outcome, BrokerError>>,
-    /// Its place among [`STREAM_BATCHES_UNACKED_MAX`], given back with the ack.
+    /// One of [`STREAM_BATCHES_UNACKED_MAX`] permits, released with the ack.
     _place: OwnedSemaphorePermit,
 }
 
-/// The answering side of a lane: what was sent to one partition and is not answered.
+/// The unacknowledged batches of one partition, in order.
 struct AckLane {
     topic: String,
     partition: u32,
     in_flight: VecDeque<InFlight>,
 }
 
-/// What the two tasks share.
+/// State shared by the reader task and the response stream.
 #[derive(Default)]
 struct Shared {
     lanes: Vec<AckLane>,
     unacked_bytes: usize,
-    /// With `acks: NONE` no offsets are promised.
+    /// With `acks: NONE`, acks carry no offsets.
     hide_offsets: bool,
 }
 
-/// Serves one stream: a task reads, and the answers are made where they are sent.
+/// Serves one stream: spawns the reader task and returns the response stream.
 pub(super) fn run(
     broker: Arc<Broker>,
     principal: Principal,
@@ -90,8 +90,8 @@ pub(super) fn run(
     })
 }
 
-/// Reads until the client ends the stream. The answers end once `replies` is gone, here and with
-/// everybody who still has something to answer.
+/// Reads until the client ends the stream. The response stream ends once all clones of `replies`
+/// are dropped, including those of in-flight appends.
 async fn serve(
     broker: Arc<Broker>,
     principal: Principal,
@@ -142,8 +142,8 @@ fn response(message: BrokerMessage) -> Result<v1::ProduceStreamResponse, Status>
     })
 }
 
-/// What a batch takes of the credit: `batch` and `records` as encoded, and nothing around them, so
-/// that clients can count the same.
+/// Returns the credit that a batch consumes: the encoded size of `batch` and `records`, without the
+/// enclosing fields, so that clients can compute the same value.
 fn charged_bytes(batch: &v1::ProduceStreamBatch) -> usize {
     let records = batch.records.iter().map(|record| record.encoded_len());
     batch.batch.len() + records.sum::<usize>()
@@ -164,18 +164,18 @@ struct Reader {
     lanes: HashMap<(String, i32), Lane>,
 }
 
-/// The reader's side of a lane.
+/// The reader's state for one partition.
 struct Lane {
     number: usize,
-    /// The partition, as of a revision of the metadata.
+    /// The cached route, with the topology revision it was resolved at.
     partition: Option<(u64, Route)>,
     window: u32,
     next_position: u64,
 }
 
 impl Reader {
-    /// Reads batches until the client ends the stream, or a while after it was told that the broker
-    /// stops.
+    /// Reads batches until the client ends the stream, or until shortly after the client is
+    /// notified that the broker is draining.
     async fn run(
         &mut self,
         requests: &mut Receiving<v1::ProduceStreamRequest>,
@@ -214,8 +214,8 @@ impl Reader {
         }
     }
 
-    /// Takes one batch. Only what breaks the stream's own rules ends the stream; everything else
-    /// is an ack with an error.
+    /// Processes one batch. Only a violation of the stream protocol ends the stream; any other
+    /// error is reported in the ack.
     async fn accept(&mut self, mut batch: v1::ProduceStreamBatch) -> Result<(), Status> {
         let bytes = charged_bytes(&batch);
         if batch.topic.is_empty() {
@@ -227,9 +227,9 @@ impl Reader {
             index: self.next_index,
         };
         self.next_index += 1;
-        // Batches so small that they cost no credit are bounded by their number.
+        // Limit the number of batches too, because tiny ones cost almost no credit.
         let place = self.places.clone().acquire_owned().await;
-        let place = place.expect("the places are never closed");
+        let place = place.expect("the semaphore is never closed");
         self.take_credit(slot, bytes, batch.request_seq, place)?;
         let memory = self.broker.reserve_request(bytes).await;
         let name = (std::mem::take(&mut batch.topic), batch.partition);
@@ -266,8 +266,9 @@ impl Reader {
         Ok(())
     }
 
-    /// The batch's place in its partition's order. Positions count what was sent, so whatever is
-    /// refused, here or there, leaves a gap that nothing later of the same window gets over.
+    /// Assigns the batch its position in the partition's order. Positions count every batch sent,
+    /// so a rejection, here or by the replica, leaves a gap that fails all later batches of the
+    /// same window.
     fn place(&mut self, batch: &v1::ProduceStreamBatch) -> Result<(usize, u32, u64), Status> {
         let name = (batch.topic.clone(), batch.partition);
         let count = self.lanes.len();
@@ -329,7 +330,7 @@ impl Reader {
 
     fn partition(&mut self, name: &(String, i32)) -> Result<Route, BrokerError> {
         let revision = self.broker.topology();
-        let lane = self.lanes.get_mut(name).expect("place has made the lane");
+        let lane = self.lanes.get_mut(name).expect("assign_position has created the entry");
         if let Some((cached, partition)) = &lane.partition
             && *cached == revision
         {
@@ -377,7 +378,7 @@ impl Reader {
         if let Some(last) = self.shared.lock().lanes[slot.lane].in_flight.back_mut() {
             last.result = Some(Err(error));
         }
-        // Wakes the answers; the outcome is in the lane already.
+        // Wakes the response stream. The actual result is already in the queue.
         drop(self.replies.send(StreamReply {
             slot,
             result: Err(Refusal::OrderBroken),
@@ -391,21 +392,21 @@ impl Reader {
     }
 }
 
-/// The answering half of a stream.
+/// The response side of a stream.
 struct Answers {
     broker: Arc<Broker>,
     shared: Arc<Mutex<Shared>>,
     outcomes: mpsc::UnboundedReceiver<StreamReply>,
     ready: Vec<StreamReply>,
-    /// What the reader has to say besides outcomes.
+    /// Control messages from the reader task.
     said: mpsc::Receiver<BrokerMessage>,
-    /// Why the reader ended, if the client did not end it; taken with the last answer.
+    /// The error that ended the reader task, if any. It is sent after the last ack.
     failure: Option<oneshot::Receiver<Status>>,
 }
 
 impl Answers {
-    /// The next message: outcomes, as many together as there are. What broke the stream comes after
-    /// everything in flight is answered.
+    /// Returns the next message, coalescing all available acks. An error that ended the stream
+    /// comes after all in-flight batches are acknowledged.
     async fn next(&mut self) -> Option<Result<v1::ProduceStreamResponse, Status>> {
         loop {
             tokio::select! {
@@ -457,7 +458,7 @@ impl Answers {
     fn ack(&self, partition: u32, batch: InFlight, hide_offsets: bool) -> v1::ProduceStreamAck {
         let result = batch
             .result
-            .expect("only answered batches are acknowledged");
+            .expect("only completed batches are acknowledged");
         let produced = Produced { partition, result };
         self.broker
             .observe_produce(batch.records, batch.bytes, produced.result.as_ref().err());

@@ -1,5 +1,5 @@
-//! `Subscribe`: an endless fetch. Each message is read only when the connection has taken the one
-//! before, so a reader that stops reading holds the memory of two messages and no more.
+//! `Subscribe`: an endless fetch. A message is read only after the connection has taken the
+//! previous one, so a stalled reader holds the memory of at most two messages.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -29,17 +29,17 @@ struct Subscription {
     principal: Principal,
     reading: Reading,
     cursors: Cursors,
-    /// Topics that were subscribed to as a whole: partitions that are added to them join.
+    /// Topics subscribed to without a partition list. Their new partitions join the subscription.
     topics: Vec<String>,
     topology: watch::Receiver<u64>,
     records_left: Option<i64>,
     heartbeat: Duration,
-    /// Go on after records that cannot be read.
+    /// Whether to skip unreadable records instead of failing.
     skip_unreadable: bool,
     ended: bool,
 }
 
-/// Looks everything up, then streams.
+/// Resolves all partitions and positions, then starts streaming.
 pub(super) async fn start(
     broker: Arc<Broker>,
     principal: Principal,
@@ -140,7 +140,7 @@ impl Subscription {
         })
     }
 
-    /// The next message; `None` at the end.
+    /// Returns the next message, or `None` at the end of the stream.
     async fn next(&mut self) -> Option<Result<v1::SubscribeResponse, Status>> {
         if self.ended {
             return None;
@@ -176,7 +176,7 @@ impl Subscription {
         self.records_left == Some(0) || self.cursors.iter().all(Cursor::is_at_end)
     }
 
-    /// Data of the next partition in turn that has any.
+    /// Reads from the next partition that has data, round-robin.
     async fn read(&mut self) -> Option<Result<v1::SubscribeResponse, BrokerError>> {
         if self.records_left == Some(0) {
             return None;
@@ -225,7 +225,8 @@ impl Subscription {
         message_ok(Message::Data(data))
     }
 
-    /// A partition that cannot be read ends the stream; the status says which and why.
+    /// Ends the stream because a partition cannot be read. The status names the partition and the
+    /// cause.
     fn fail(&mut self, error: BrokerError) -> Result<v1::SubscribeResponse, BrokerError> {
         self.ended = true;
         self.broker.observe_error(&error);

@@ -20,10 +20,11 @@ use crate::facade::{Verified, VerifyEvent};
 use crate::limits::REPORT_TIMEOUT;
 use crate::peer::fan_out::report_timeout;
 
-/// How often a check says how far it is.
+/// Interval between the progress messages of a verification.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Messages of a check that wait for a slow client; the check waits behind them.
+/// Maximum number of messages queued for a slow client. The verification pauses while the queue is
+/// full.
 const EVENTS_WAITING_MAX: usize = 64;
 
 #[tonic::async_trait]
@@ -79,7 +80,7 @@ impl TierService for Service {
                     problem.held_locally = start.is_some_and(|start| *start <= problem.base_offset);
                 }
                 if answers.send(Ok(response(event))).await.is_err() {
-                    // Whoever has gone away needs no check: it ends when nobody takes what it tells.
+                    // The client has disconnected. Dropping the receiver cancels the verification.
                     return;
                 }
             }
@@ -90,7 +91,7 @@ impl TierService for Service {
                 }
                 Ok(Err(error)) => Err(Status::from(error)),
                 Err(_) => Err(Status::internal(
-                    "the check has failed; the broker's log says why",
+                    "the verification failed; see the broker's log",
                 )),
             };
             drop(answers.send(last).await);
@@ -100,7 +101,7 @@ impl TierService for Service {
 }
 
 impl Service {
-    /// The oldest offset on the disks of remote leaders, by topic and partition.
+    /// Returns the oldest offset on each remote leader's disk, by topic and partition.
     async fn local_starts(
         &self,
         principal: &Principal,
@@ -117,10 +118,10 @@ impl Service {
     }
 }
 
-/// What a check has told so far.
+/// The accumulated progress of a verification.
 struct Answer {
     summary: v1::VerifyTierSummary,
-    /// Objects and bytes that are to be looked at in all, once that is known.
+    /// Total objects and bytes to check, once known.
     total: Option<(i64, i64)>,
     progress_at: Instant,
 }
@@ -137,7 +138,7 @@ impl Answer {
         }
     }
 
-    /// What is passed on: every problem, and now and then how far it is.
+    /// Returns the message to send for an event: every problem, and progress at intervals.
     fn event(&mut self, event: VerifyEvent) -> Option<Event> {
         match event {
             VerifyEvent::Total(objects, bytes) => {

@@ -99,13 +99,13 @@ impl Service {
         let facts = tier.state.facts();
         let stopped = match (&facts.fenced_by, facts.superseded, &facts.unusable) {
             (Some(by), _, _) => Some(format!("cluster {by} has adopted the objects")),
-            (_, true, _) => Some("another process has taken the objects over".to_owned()),
+            (_, true, _) => Some("another process has taken over the objects".to_owned()),
             (_, _, unusable) => unusable.clone(),
         };
         let own = self.broker.id();
         let stopped = stopped.map(|why| format!("broker {own} uploads nothing: {why}"));
         let (last_error, last_error_time_ms) = facts.last_error.unzip();
-        // The uploader's own count lags, and stands still once uploads have stopped.
+        // The uploader's own count lags, and freezes once uploads have stopped.
         let backlog_bytes = partitions.iter().map(|it| it.backlog_bytes).sum();
         Some(v1::TierInfo {
             url: tier.url.clone(),
@@ -121,7 +121,7 @@ impl Service {
     }
 }
 
-/// Adds the counts. State and times are those of the broker that does worse.
+/// Sums the counts. State and times come from the less healthy broker.
 fn merge(one: v1::TierInfo, other: v1::TierInfo) -> v1::TierInfo {
     let last_success_time_ms = one.last_success_time_ms.max(other.last_success_time_ms);
     let stopped = [&one.uploads_stopped, &other.uploads_stopped].map(String::as_str);

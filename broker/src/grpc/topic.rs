@@ -20,7 +20,7 @@ use crate::limits::{LIST_PAGE_SIZE_MAX, REPORT_BYTES_MAX};
 use crate::peer::fan_out::report_timeout;
 
 impl Service {
-    /// Fills in the partitions that other brokers lead. Returns the leaders that did not answer.
+    /// Fills in the partitions that other brokers lead. Returns the leaders that did not respond.
     async fn ask_leaders(
         &self,
         topic: &Topic,
@@ -46,7 +46,7 @@ impl Service {
         for (broker, response) in responses.answered {
             for theirs in response.partitions {
                 let index = usize::try_from(theirs.partition).unwrap_or(usize::MAX);
-                // A deposed leader may not know yet.
+                // Ignore reports from a deposed leader that does not know it yet.
                 if let Some(known) = partitions.get_mut(index)
                     && theirs.leader == broker.0 as i32
                     && theirs.leader_epoch >= known.leader_epoch
@@ -263,9 +263,9 @@ impl TopicService for Service {
     }
 }
 
-/// The last topic of the page before, as it was given out.
+/// Validates a page token, which is the name of the previous page's last topic.
 fn check_page_token(token: &str) -> Result<(), BrokerError> {
-    // The cluster's own topics are listed too.
+    // Internal topics are listed too.
     match TopicName::parse(token, "") {
         Ok(_) | Err(NameError::Reserved) => Ok(()),
         Err(_) if token.is_empty() => Ok(()),
@@ -312,7 +312,7 @@ fn plan(topic: Option<v1::Topic>) -> Result<TopicPlan, BrokerError> {
     })
 }
 
-/// A count; 0 is "not said".
+/// Parses a count; 0 means unset.
 fn count(field: &str, value: i32) -> Result<Option<u32>, BrokerError> {
     match u32::try_from(value) {
         Ok(0) => Ok(None),
@@ -365,7 +365,7 @@ fn change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChange, Bro
     })
 }
 
-/// Leaves out the settings that a client only writes back, so that they keep their Kafka values.
+/// Omits settings that a client merely writes back unchanged, so that they keep their Kafka values.
 fn without_unchanged(mut change: TopicChange, paths: &[String], topic: &Topic) -> TopicChange {
     for setting in TOPIC_SETTINGS {
         let is_named = paths.iter().any(|path| path == setting.path);
@@ -379,7 +379,7 @@ fn without_unchanged(mut change: TopicChange, paths: &[String], topic: &Topic) -
 fn config(given: v1::TopicConfig) -> Result<TopicConfig, BrokerError> {
     let mut config = TopicConfig::default();
     for setting in TOPIC_SETTINGS {
-        // Of the API's words 0 is "unspecified".
+        // In the API's enums, 0 means unspecified.
         let is_said = |number: &i64| *number != 0 || !matches!(setting.form, Form::Choice(_));
         if let Some(number) = given.get(setting).filter(is_said) {
             let set = config.set(setting, number);
@@ -409,7 +409,7 @@ fn config_to_wire(config: &TopicConfig) -> v1::TopicConfig {
     let mut wire = v1::TopicConfig::default();
     for setting in TOPIC_SETTINGS {
         if let Some(number) = config.get(setting) {
-            // What is in range fits into its field.
+            // A valid value always fits its field.
             drop(wire.set(setting, number));
         }
     }

@@ -1,4 +1,5 @@
-//! Where a client is told to connect. Kafka clients dial what they are told, not what they were given.
+//! The address advertised to a client. Kafka clients connect to the advertised address, not to
+//! their bootstrap address.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -12,10 +13,10 @@ pub(super) struct Address {
 }
 
 impl Address {
-    /// What a client is told that has dialled this address of the broker.
+    /// Returns the address to advertise to a client that connected to `local_address`.
     ///
-    /// Over loopback it is that address again: then an unmodified client works through `kubectl port-forward`, which dials
-    /// localhost inside of the pod.
+    /// Over loopback, that same address is advertised. An unmodified client then works through
+    /// `kubectl port-forward`, which connects to localhost inside the pod.
     pub(super) fn for_client(listen: &Listen, dialled: SocketAddr) -> Address {
         if let Some(address) = listen.kafka_advertised.as_deref().and_then(Address::read) {
             return address;
@@ -29,8 +30,9 @@ impl Address {
         Address { host, port }
     }
 
-    /// Whether a client is told of this address alone, through which it reaches the whole cluster. It is when it has come
-    /// over loopback to a broker that others reach elsewhere: nobody forwards it a port of each of them.
+    /// Whether to serve the client in proxy mode, advertising only this address for the whole
+    /// cluster. By default that applies to a loopback connection to a broker whose registered
+    /// address is not loopback: such a client has no port forward to each broker.
     pub(super) fn is_door(listen: &Listen, dialled: SocketAddr, registered: Option<&str>) -> bool {
         let others_dial = || registered.and_then(Address::read);
         match listen.kafka_brokers {
@@ -47,7 +49,7 @@ impl Address {
         self.host == "localhost" || ip.is_ok_and(|ip| ip.is_loopback())
     }
 
-    /// Of `host:port`; an IPv6 address stands in brackets there.
+    /// Parses `host:port`, with an IPv6 address in brackets.
     pub(super) fn read(text: &str) -> Option<Address> {
         let (host, port) = text.rsplit_once(':')?;
         let host = host.trim_start_matches('[').trim_end_matches(']');

@@ -1,4 +1,5 @@
-//! `CreateTopics` and `CreatePartitions`. Each check comes in Kafka's order, since clients act on the first error.
+//! `CreateTopics` and `CreatePartitions`. Checks run in Kafka's order, since clients act on the
+//! first error.
 
 use std::collections::HashMap;
 
@@ -21,7 +22,7 @@ use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 use crate::facade::TopicPlan;
 
-/// Creates topics. Each can be used when this returns.
+/// Creates topics. Each is usable when this returns.
 pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> CreateTopicsResponse {
     let mut topics = Vec::new();
     let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
@@ -76,7 +77,8 @@ fn repeated_name(name: &Str) -> BrokerError {
     )
 }
 
-/// The topics with `.` or `_` in their names, by the name with `_` for both. Kafka's metrics cannot tell those apart.
+/// Indexes the topics that have `.` or `_` in their names by the name with `.` replaced by `_`.
+/// Such names collide in Kafka's metrics.
 fn similar_names(caller: &Caller) -> HashMap<String, TopicName> {
     let image = caller.broker.image();
     let shown = image
@@ -153,7 +155,7 @@ async fn create_one(
         .await
 }
 
-/// -1 leaves the number to the cluster.
+/// Parses a count; -1 selects the cluster's default.
 fn count(field: &str, number: i32) -> Result<Option<u32>, BrokerError> {
     match number {
         -1 => Ok(None),
@@ -202,7 +204,7 @@ async fn grow_one(
     let (broker, image) = (&caller.broker, caller.broker.image());
     let topic = names::topic(caller, &image, Action::Administer, &asked.name)?;
     let count = u32::try_from(asked.count).unwrap_or(0);
-    // A count that adds nothing is reported before faults of the assignments.
+    // A count that adds no partitions is reported before any error in the assignments.
     let assignments = match &asked.assignments {
         Some(given) if count as usize > topic.partitions.len() => {
             let lists: Vec<_> = given.iter().map(|it| it.broker_ids.as_slice()).collect();

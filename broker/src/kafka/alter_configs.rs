@@ -18,7 +18,7 @@ use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 use crate::facade::TopicChange;
 
-/// Kafka's numbers for operations.
+/// Kafka's config operation codes.
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 const APPEND: i8 = 2;
@@ -30,11 +30,11 @@ struct Alteration<'a> {
     name: &'a str,
     /// Key, operation and value.
     configs: Vec<(&'a str, i8, Option<&'a str>)>,
-    /// Keys that are not named return to their defaults.
+    /// Whether keys that are not named revert to their defaults.
     replaces: bool,
 }
 
-/// Changes the settings that are named.
+/// Changes only the named settings.
 pub(super) async fn change(
     caller: &Caller,
     request: IncrementalAlterConfigsRequest,
@@ -95,7 +95,7 @@ pub(super) async fn replace(caller: &Caller, request: AlterConfigsRequest) -> Al
     }
 }
 
-/// The error code and message of each alteration.
+/// Returns the error code and message of each alteration.
 async fn alter_all(
     caller: &Caller,
     alterations: &[Alteration<'_>],

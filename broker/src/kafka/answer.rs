@@ -1,4 +1,4 @@
-//! What a request comes to.
+//! The outcome of handling a request.
 
 use std::pin::Pin;
 
@@ -6,7 +6,7 @@ use headwater_kafka::Response;
 
 use crate::memory::AnswerMemory;
 
-/// An answer, and the memory that it holds until it was sent.
+/// A response, with the memory that it holds until it is sent.
 pub(super) struct Answer {
     pub(super) response: Response,
     pub(super) memory: AnswerMemory,
@@ -21,15 +21,15 @@ impl From<Response> for Answer {
     }
 }
 
-/// What a request comes to.
+/// The action to take for a handled request.
 pub(super) enum Reply {
-    /// This.
+    /// Sends a response.
     Answer(Box<Answer>),
-    /// The client expects nothing.
+    /// Sends nothing, because the client expects no response.
     Nothing,
     /// Closes the connection, for a failure that no response can report.
     Close,
 }
 
-/// A reply that is being made.
+/// A reply that is still being computed.
 pub(super) type Pending = Pin<Box<dyn Future<Output = Reply> + Send>>;

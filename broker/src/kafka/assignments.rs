@@ -10,7 +10,7 @@ pub(super) fn broker_ids(brokers: &[BrokerId]) -> Vec<i32> {
     brokers.iter().map(|broker| broker.0 as i32).collect()
 }
 
-/// The replicas of one partition. The metadata validates the rest.
+/// Parses the replicas of one partition. The metadata validates the rest.
 pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
     if ids.is_empty() {
         return Err(BrokerError::invalid(
@@ -25,8 +25,8 @@ pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
     ids.iter().map(read).collect()
 }
 
-/// The replicas of new partitions; `None` leaves the placement to the cluster. That is also meant by a client that sees the
-/// cluster as one broker and names only that one.
+/// Parses the replicas of new partitions. `None` leaves placement to the cluster, which also
+/// applies if a client sees the cluster as one broker and names only that one.
 pub(super) fn of_new_partitions(
     caller: &Caller,
     lists: &[&[i32]],
@@ -39,7 +39,7 @@ pub(super) fn of_new_partitions(
     all.collect::<Result<_, _>>().map(Some)
 }
 
-/// The lists of a new topic, in the order of its partitions.
+/// Returns a new topic's replica lists in partition order.
 pub(super) fn by_index(given: &[CreatableReplicaAssignment]) -> Result<Vec<&[i32]>, BrokerError> {
     let mut sorted: Vec<_> = given.iter().collect();
     sorted.sort_by_key(|assignment| assignment.partition_index);

@@ -1,4 +1,4 @@
-//! Where groups are: `OffsetCommit`, `OffsetFetch`, `OffsetDelete`.
+//! Committed offsets: `OffsetCommit`, `OffsetFetch` and `OffsetDelete`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,14 +31,14 @@ use crate::auth::Action;
 use crate::error::BrokerError;
 use crate::partition::read::Position;
 
-/// From this version on places of many groups are asked for at once.
+/// First OffsetFetch version that queries several groups at once.
 const MANY_SINCE: i16 = 8;
 /// Earlier OffsetFetch responses have error codes only for partitions.
 const GROUP_ERROR_SINCE: i16 = 2;
 /// Earlier OffsetCommit responses report a missing group as a wrong generation.
 const GROUP_NOT_FOUND_SINCE: i16 = 9;
 
-/// Commits offsets. Each partition is judged alone.
+/// Commits offsets. Each partition has its own result.
 pub(super) async fn commit(
     caller: &Caller,
     version: i16,
@@ -59,7 +59,7 @@ pub(super) async fn commit(
         }
     }
     let offsets = std::mem::take(&mut judged.accepted);
-    // Kafka does not ask the coordinator if it knows none of the partitions.
+    // Kafka does not call the coordinator if none of the partitions exists.
     let results = match offsets.is_empty() {
         true => Ok(Vec::new()),
         false => store(caller, version, &request, offsets).await,
@@ -121,9 +121,9 @@ async fn store(
     })
 }
 
-/// Partitions of a request, of which some are refused before the group is asked.
+/// The partitions of a request, some of which are rejected before the coordinator is called.
 struct Judged<T> {
-    /// A code for each partition; `None` of those that the group is asked about.
+    /// An error code for each partition; `None` for those passed to the coordinator.
     codes: Vec<Option<i16>>,
     accepted: Vec<T>,
 }
@@ -148,7 +148,8 @@ impl<T> Judged<T> {
         });
     }
 
-    /// A code for each partition, in their order, once the group has said what becomes of those that were accepted.
+    /// Merges in the coordinator's results for the accepted partitions. Returns a code for each
+    /// partition, in order.
     fn codes(
         self,
         caller: &Caller,
@@ -169,7 +170,7 @@ impl<T> Judged<T> {
     }
 }
 
-/// Deletes offsets. Each partition is judged alone.
+/// Deletes offsets. Each partition has its own result.
 pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> OffsetDeleteResponse {
     let image = caller.broker.image();
     let mut judged = Judged::default();
@@ -195,7 +196,7 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     };
     let mut codes = match deleted.await {
         Ok(results) => judged.codes(caller, Ok(results)),
-        // Clients look for the group's errors here only.
+        // Clients expect group-level errors only in this field.
         Err(error) => {
             return OffsetDeleteResponse {
                 error_code: coordinator_code(caller, &error),
@@ -223,7 +224,7 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     }
 }
 
-/// Where groups are.
+/// Fetches committed offsets.
 pub(super) async fn fetch(
     caller: &Caller,
     version: i16,
@@ -268,7 +269,7 @@ pub(super) async fn fetch(
     }
 }
 
-/// Where one group is: in the partitions asked for, or in all that have an offset.
+/// Fetches one group's offsets in the requested partitions, or in all that have an offset.
 async fn progress(
     caller: &Caller,
     version: i16,
@@ -281,7 +282,7 @@ async fn progress(
         topic.partition_indexes.retain(is_new);
     }
     let image = caller.broker.image();
-    // Kafka does not look whether a partition exists.
+    // Kafka does not check whether a partition exists.
     let key = |topic: &OffsetFetchRequestTopics, index| {
         partition_key(caller, &image, Action::Describe, &topic.name, index).ok()
     };
@@ -313,7 +314,8 @@ async fn progress(
     for (key, progress) in offsets {
         match progress {
             Progress::Committed(committed) => known.insert(key, committed),
-            // Else a consumer that begins at the log's end would skip what came before it saw the partition.
+            // Otherwise a consumer that starts at the log end would skip the records written before
+            // it discovered the partition.
             Progress::Added => known.insert(key, log_start(caller, &image, key).await),
             Progress::Nowhere => None,
         };
@@ -361,7 +363,8 @@ async fn progress(
     }
 }
 
-/// The first offset of a partition, wherever it is led. While that is not known it is 0, where a new partition begins.
+/// Returns a partition's log start offset from its local or remote leader. Falls back to 0, where a
+/// new partition starts.
 async fn log_start(caller: &Caller, image: &Image, key: PartitionKey) -> CommittedOffset {
     let broker = &caller.broker;
     let start = async {
@@ -373,7 +376,7 @@ async fn log_start(caller: &Caller, image: &Image, key: PartitionKey) -> Committ
     CommittedOffset::at(start.await.map_or(Offset::ZERO, |start| start.offset))
 }
 
-/// Where a group is in a partition; -1 where it has not begun.
+/// Converts a committed offset; -1 if there is none.
 fn place(
     partition_index: i32,
     committed: Option<&CommittedOffset>,

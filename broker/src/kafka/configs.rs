@@ -17,7 +17,7 @@ use super::{Caller, distinct, names};
 use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
 
-/// Kafka's numbers for resource types.
+/// Kafka's resource type codes.
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 const LOGGER: i8 = 8;
@@ -61,7 +61,7 @@ fn check_type(resource_type: i8) -> Result<(), BrokerError> {
     Err(BrokerError::invalid("resource_type", message))
 }
 
-/// A broker describes only itself.
+/// Checks that `name` is this broker's id. A broker describes only itself.
 fn check_broker(caller: &Caller, name: &str) -> Result<(), BrokerError> {
     let own = caller.node_id();
     if name.parse() == Ok(own) {
@@ -71,7 +71,7 @@ fn check_broker(caller: &Caller, name: &str) -> Result<(), BrokerError> {
     Err(BrokerError::invalid("resource_name", message))
 }
 
-/// Describes all settings of each resource, or those that are named.
+/// Describes the requested settings of each resource, or all of them if none is named.
 pub(super) fn describe(
     caller: &Caller,
     mut request: DescribeConfigsRequest,

@@ -1,7 +1,8 @@
-//! One client: its requests in, their answers out in the same order.
+//! Serves one client connection: reads requests and writes their responses in the same order.
 //!
-//! Batches are appended as they come and acknowledged later, so that a producer never waits for a sync to send the next one.
-//! All other requests are served one after the other, as Kafka does.
+//! Produce requests are pipelined: batches are appended on arrival and acknowledged later, so a
+//! producer never waits for a sync before it sends the next one. All other requests are served one
+//! at a time, as in Kafka.
 
 use std::io;
 use std::sync::Arc;
@@ -31,7 +32,7 @@ use crate::limits::{
 };
 use crate::net::{Connection, KAFKA_LISTENER};
 
-/// Why a connection ends before its client wants it to.
+/// An error that makes the broker close a connection.
 #[derive(Debug, thiserror::Error)]
 enum Broken {
     #[error(transparent)]
@@ -40,21 +41,22 @@ enum Broken {
     Frame(#[from] FrameError),
     #[error(transparent)]
     Request(#[from] RequestError),
-    #[error("an answer cannot be written: {0}")]
+    #[error("cannot encode a response: {0}")]
     Answer(#[from] CodecError),
-    #[error("the rest of a request did not come within {} s", .0.as_secs())]
+    #[error("the rest of a request did not arrive within {} s", .0.as_secs())]
     Stalled(Duration),
-    #[error("an answer was not read within {} s", .0.as_secs())]
+    #[error("the client did not read a response within {} s", .0.as_secs())]
     Unread(Duration),
 }
 
-/// A request as it came, and the memory that it holds if it is large.
+/// An undecoded request, with its memory reservation if it is large.
 struct Frame {
     bytes: Bytes,
     memory: Option<OwnedSemaphorePermit>,
 }
 
-/// A request of many batches. Each keeps the whole buffer alive, so the memory is released with the last one.
+/// A request with many batches. Each batch keeps the whole buffer alive, so the memory is released
+/// with the last one.
 struct LargeFrame {
     frame: BytesMut,
     _memory: Option<OwnedSemaphorePermit>,
@@ -66,7 +68,7 @@ impl AsRef<[u8]> for LargeFrame {
     }
 }
 
-/// Serves one client until it goes, or breaks the protocol.
+/// Serves one client until it disconnects or violates the protocol.
 pub(super) async fn serve(
     broker: Arc<Broker>,
     settings: Arc<Settings>,
@@ -105,13 +107,14 @@ pub(super) async fn serve(
         Ok(_) | Err(Broken::Connection(_)) => {}
         Err(broken) => {
             let client = client.map(tracing::field::display);
-            tracing::warn!(client, %broken, "the connection of a Kafka client was closed");
+            tracing::warn!(client, %broken, "closed a Kafka client's connection");
         }
     }
 }
 
-/// Resolves when the client should try another broker. Kafka's protocol cannot mark metadata as stale, but clients refresh
-/// theirs after a disconnect. A client that still gets records stays, because this broker may be the only one left.
+/// Resolves when the client should try another broker. Kafka's protocol cannot mark metadata as
+/// stale, but clients refresh theirs after a disconnect. A client that still receives records is
+/// kept, because this broker may be the only one left.
 async fn idle_while_isolated(caller: &Caller) {
     let mut contact = caller.broker.contact();
     loop {
@@ -123,7 +126,7 @@ async fn idle_while_isolated(caller: &Caller) {
     }
 }
 
-/// Takes requests until the client ends, or the broker is about to.
+/// Reads requests until the client disconnects or the broker starts shutting down.
 async fn receive(
     caller: &Caller,
     mut read: ReadHalf<'_>,
@@ -152,7 +155,8 @@ async fn receive(
                 Box::pin(produce::append(caller, header.version, request, memory).await)
             }
             request => {
-                // Such answers hold no share of the memory, so they must not pile up before a client that reads none.
+                // These responses reserve no memory, so wait for an empty queue: they must not pile
+                // up for a client that does not read.
                 let answer = async {
                     drop(answers.reserve_many(KAFKA_ANSWERS_WAITING_MAX).await);
                     request::answer(caller, &header, request).await
@@ -178,7 +182,7 @@ fn detach(header: &mut RequestHeader, request: &mut ProduceRequest) {
     }
 }
 
-/// The next request; `None` if the client has ended, or said nothing for long.
+/// Reads the next request. Returns `None` if the client has disconnected or has been idle too long.
 async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<Frame>, Broken> {
     let mut head = [0; HEAD_BYTES];
     match timeout(KAFKA_IDLE_MAX, read.read_exact(&mut head)).await {
@@ -221,7 +225,8 @@ async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<F
     }))
 }
 
-/// Reads until the frame has so many bytes. The time limit is for all of them: a trickle must not hold memory for ever.
+/// Reads until `frame` holds `bytes` bytes. The time limit covers all of them, so that a slow
+/// sender cannot hold memory indefinitely.
 async fn fill(
     read: impl AsyncRead + Unpin,
     frame: &mut BytesMut,
@@ -241,14 +246,15 @@ async fn fill(
     Ok(filled.map_err(|_| Broken::Stalled(within))??)
 }
 
-/// Waits until the client has closed the connection. That cannot be told while it has sent more.
+/// Resolves when the client closes the connection. That cannot be detected while unread data is
+/// pending.
 async fn gone(read: &mut ReadHalf<'_>) {
     if let Ok(1..) = read.peek(&mut [0]).await {
         std::future::pending().await
     }
 }
 
-/// Sends answers in the order of their requests.
+/// Sends responses in request order.
 async fn send(
     mut write: WriteHalf<'_>,
     mut waiting: mpsc::Receiver<(RequestHeader, Pending)>,

@@ -1,4 +1,4 @@
-//! `DeleteRecords`: moves the starts of logs.
+//! `DeleteRecords`: advances log start offsets.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ pub(super) async fn delete(
     caller: &Caller,
     request: DeleteRecordsRequest,
 ) -> DeleteRecordsResponse {
-    // The last entry for a partition counts.
+    // The last entry for a partition wins.
     let mut offsets: BTreeMap<Str, BTreeMap<i32, i64>> = BTreeMap::new();
     for topic in request.topics {
         for partition in topic.partitions {

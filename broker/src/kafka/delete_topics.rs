@@ -44,7 +44,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
         } else if repeated.contains(entry) {
             Err(invalid("the topic appears more than once; name it once"))
         } else if named.contains(&topic_id) {
-            // The entry with its name reports the conflict.
+            // The entry that has the topic's name reports the conflict.
             continue;
         } else {
             match find(caller, &image, entry) {

@@ -1,4 +1,5 @@
-//! `ElectLeaders`. Only a request of type `UNCLEAN` can lose records, and only of partitions without a leader.
+//! `ElectLeaders`. Only a request of type `UNCLEAN` can lose records, and only in partitions
+//! without a leader.
 
 use headwater_core::metadata::{Election, ElectionKind, Image, Topic};
 use headwater_kafka::messages::elect_leaders::{
@@ -53,7 +54,7 @@ fn all_partitions(caller: &Caller, image: &Image) -> Vec<TopicPartitions> {
     image.topics().filter(is_visible).map(entry).collect()
 }
 
-/// The code and message for each partition, in the order of the request.
+/// Returns the error code and message for each partition, in request order.
 async fn results(
     caller: &Caller,
     image: &Image,

@@ -1,4 +1,5 @@
-//! From the broker's reasons to Kafka's codes. A code is chosen for what clients do when they see it.
+//! Maps the broker's error reasons to Kafka's error codes. Each code is chosen for how clients
+//! react to it.
 
 use headwater_core::group::Refusal;
 use headwater_core::reason::Reason;
@@ -10,7 +11,7 @@ use crate::auth::ResourceKind;
 use crate::error::BrokerError;
 use crate::facade::Broker;
 
-/// The code that stands for an error.
+/// Returns the Kafka error code for an error.
 pub(super) fn code(error: &BrokerError) -> ErrorCode {
     use ErrorCode as Code;
     if let BrokerError::Batch(error) = error {
@@ -38,7 +39,8 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::OutOfOrderSequence | Reason::SequenceReused | Reason::OrderBroken => {
             Code::OutOfOrderSequenceNumber
         }
-        // The one code for "not now" that every producer takes as passing, without looking for another leader.
+        // The only code that every producer treats as transient without looking up the leader
+        // again.
         Reason::UnknownProducer
         | Reason::TooManyProducers
         | Reason::TooManyUnacked
@@ -105,7 +107,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
     }
 }
 
-/// Kafka's codes for malformed batches. Clients retry only `CORRUPT_MESSAGE`.
+/// Returns Kafka's code for a malformed batch. Clients retry only `CORRUPT_MESSAGE`.
 fn of_batch(error: &RecordError) -> ErrorCode {
     match error {
         RecordError::Crc { .. } => ErrorCode::CorruptMessage,
@@ -143,7 +145,7 @@ fn of_field(error: &BrokerError) -> ErrorCode {
     }
 }
 
-/// Where groups have codes of their own for what others are told as well.
+/// Returns the group-specific code for a rejection whose reason is shared with other errors.
 fn of_group(refusal: &Refusal) -> Option<ErrorCode> {
     match refusal {
         Refusal::Timeout { .. } => Some(ErrorCode::InvalidSessionTimeout),
@@ -157,12 +159,13 @@ fn of_group(refusal: &Refusal) -> Option<ErrorCode> {
 /// The error code and the error message of an entry in a response.
 pub(super) type Failure = (i16, Option<Str>);
 
-/// An error that only Kafka's protocol has.
+/// Builds an error that exists only in Kafka's protocol.
 pub(super) fn failure(code: ErrorCode, message: impl Into<Str>) -> Failure {
     (code.into(), Some(message.into()))
 }
 
-/// The same as [`told`] for APIs in which Kafka does not validate topic names: an invalid one is merely unknown.
+/// Like [`to_failure`], for APIs in which Kafka does not validate topic names: an invalid name is
+/// reported as unknown.
 pub(super) fn told_or_unknown(caller: &Caller, error: &BrokerError) -> Failure {
     match (error, told(caller, error)) {
         (BrokerError::Name { .. }, (_, message)) => {
@@ -172,13 +175,14 @@ pub(super) fn told_or_unknown(caller: &Caller, error: &BrokerError) -> Failure {
     }
 }
 
-/// Code and message of an error, which the metrics count.
+/// Returns an error's code and message, and counts it in the metrics.
 pub(super) fn told(caller: &Caller, error: &BrokerError) -> (i16, Option<Str>) {
     counted(&caller.broker, error)
 }
 
-/// The code of an error in a request that Kafka gives to a coordinator: about a group, or for a producer id. Clients retry
-/// these after the coordinator's own codes only; Java's consumer throws at any other.
+/// Returns the error code for a request that Kafka sends to a coordinator: a group request or a
+/// producer id request. Clients retry these only on the coordinator's own codes; Java's consumer
+/// throws on any other.
 pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
     caller.broker.observe_error(error);
@@ -193,7 +197,7 @@ pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
     }
 }
 
-/// The same as [`told`] for what has outlived its caller.
+/// Like [`to_failure`], for a pending response that has no access to the `Caller`.
 pub(super) fn counted(broker: &Broker, error: &BrokerError) -> (i16, Option<Str>) {
     broker.observe_error(error);
     (code(error).into(), Some(error.message().into()))

@@ -1,4 +1,4 @@
-//! `Fetch`. Sessions are never begun: each answer says all that was asked for.
+//! `Fetch`. Fetch sessions are never created: each response covers all requested partitions.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,11 +20,11 @@ use crate::facade::{self, FetchEntry, FetchedPartition, Payload, Route};
 use crate::limits::REQUEST_PARTITIONS_MAX;
 use crate::partition::read::Position;
 
-/// The session epochs of a full request: it asks for a new session, or for none.
+/// The session epochs of a full request, which requests either a new session or none.
 const FULL_REQUEST_EPOCHS: [i32; 2] = [0, -1];
 const READ_COMMITTED: i8 = 1;
 
-/// Reads batches, and waits for some if there are too few.
+/// Fetches batches, waiting for more if there are too few.
 pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> Answer {
     if !FULL_REQUEST_EPOCHS.contains(&request.session_epoch) {
         let response = FetchResponse {
@@ -42,7 +42,8 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> Answer 
     let mut entries = Vec::new();
     for topic in &request.topics {
         let find = || names::topic(caller, &image, Action::Consume, &topic.topic);
-        // Looked up once, unless each partition needs an error of its own.
+        // Look the topic up once. On failure it is repeated, because each partition needs its own
+        // error value.
         let known = find().ok();
         entries.extend(topic.partitions.iter().map(|asked| {
             let topic = known.map_or_else(find, Ok)?;
@@ -62,7 +63,7 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> Answer 
     let (fetched, memory) = caller.broker.fetch(asked).await;
     let mut fetched = fetched.into_iter();
     let mut answer = |partition: FetchPartition| {
-        let fetched = fetched.next().expect("each partition has an answer");
+        let fetched = fetched.next().expect("each partition has a result");
         data(
             caller,
             partition.partition,
@@ -95,7 +96,8 @@ fn keep_last_of_each_partition(topics: &mut Vec<FetchTopic>) {
     topics.retain(|topic| !topic.partitions.is_empty());
 }
 
-/// Each partition repeats the error, because responses before version 7 have no other place for it.
+/// Rejects a whole request. Each partition repeats the error, because responses before version 7
+/// have no top-level error field.
 fn rejected(request: FetchRequest, code: ErrorCode) -> FetchResponse {
     let partition = |partition: FetchPartition| PartitionData {
         partition_index: partition.partition,
@@ -125,7 +127,7 @@ fn entry(caller: &Caller, partition: Route, asked: &FetchPartition) -> FetchEntr
     }
 }
 
-/// A client that knows no epoch says -1.
+/// Parses a leader epoch. A client that knows none sends -1.
 pub(super) fn epoch(asked: i32) -> Option<LeaderEpoch> {
     u32::try_from(asked).ok().map(LeaderEpoch)
 }
@@ -138,7 +140,7 @@ fn data(
 ) -> PartitionData {
     let (error_code, records) = match fetched.result {
         Ok(Payload::Batches(batches)) => (0, batches),
-        Ok(Payload::Records(_)) => unreachable!("batches were asked for"),
+        Ok(Payload::Records(_)) => unreachable!("batches were requested"),
         Err(error) => (for_reader(caller, &error), Bytes::new()),
     };
     if !records.is_empty() {
@@ -162,7 +164,8 @@ fn data(
     }
 }
 
-/// Kafka's own consumer fails for good when it sees any other code than these.
+/// Returns a fetch error code. Kafka's own consumer fails permanently on any code outside this
+/// list.
 fn for_reader(caller: &Caller, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
     let known = [

@@ -1,7 +1,7 @@
 //! Group, member and instance ids from requests.
 //!
-//! Kafka has no limits for them. An id that no member can have here is replaced with one that no member has, so that the
-//! coordinator chooses the error as Kafka does.
+//! Kafka has no limits for them. An id that is invalid here is replaced with one that no member
+//! has, so that the coordinator returns the same error as Kafka.
 
 use headwater_core::group::classic::{Caller as Member, GenerationId};
 use headwater_core::group::{GroupKey, InstanceId, MemberId};
@@ -20,7 +20,7 @@ impl Caller {
         self.broker.kafka_group_key("", name)
     }
 
-    /// For the APIs in which Kafka rejects an empty group id.
+    /// Parses a group id for the APIs in which Kafka rejects an empty one.
     pub(super) fn named_group(&self, name: &str) -> Result<GroupKey, BrokerError> {
         self.broker.group_key("", name)
     }
@@ -32,19 +32,19 @@ pub(super) fn member_id(id: &str) -> MemberId {
     id.expect("the replacement is valid")
 }
 
-/// The instance id with which a member joins.
+/// Parses the instance id with which a member joins.
 pub(super) fn new_instance_id(id: &str) -> Result<InstanceId, BrokerError> {
     let id = InstanceId::new(if id.is_empty() { EMPTY } else { id });
     id.map_err(|error| BrokerError::invalid("group_instance_id", error.to_string()))
 }
 
-/// The instance id in any other request.
+/// Parses the instance id in any other request.
 pub(super) fn instance_id(id: &str) -> InstanceId {
     let id = new_instance_id(id).or_else(|_| new_instance_id(UNKNOWN));
     id.expect("the replacement is valid")
 }
 
-/// The instance id as the member sent it.
+/// Returns the instance id as the member sent it.
 pub(super) fn instance_to_wire(id: InstanceId) -> Str {
     match id.as_str() {
         EMPTY => Str::default(),

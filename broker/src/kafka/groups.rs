@@ -1,4 +1,5 @@
-//! Groups for those who look after them: `FindCoordinator`, `ListGroups`, `DescribeGroups`, `DeleteGroups`.
+//! Group discovery and administration: `FindCoordinator`, `ListGroups`, `DescribeGroups` and
+//! `DeleteGroups`.
 
 use std::collections::BTreeMap;
 
@@ -28,14 +29,15 @@ use super::members::CONSUMER;
 use super::{Caller, distinct, names};
 use crate::auth::Resource;
 
-/// Kinds of keys that have a coordinator.
+/// Kafka's coordinator key types.
 const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
 
-/// From this version on many coordinators are asked for at once.
+/// First FindCoordinator version that looks up several keys at once.
 const MANY_SINCE: i16 = 4;
 
-/// Who coordinates a group. The first one may have any broker, which then finds out who does.
+/// Finds a group's coordinator. Until the groups topic exists, this broker names itself; the first
+/// group request then creates the topic and finds the real coordinator.
 fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCode, &'static str)> {
     let broker = &caller.broker;
     let group = caller.group(group).ok();
@@ -59,11 +61,11 @@ fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCod
     let found = id.and_then(|id| Some((id.0 as i32, caller.address_of(&image, id)?)));
     found.ok_or((
         ErrorCode::CoordinatorNotAvailable,
-        "no broker coordinates the group at present",
+        "the group currently has no coordinator",
     ))
 }
 
-/// Who looks after groups. Transactions are refused here, for every client then fails at once.
+/// Finds coordinators. Transactions are rejected here, because every client then fails immediately.
 pub(super) fn coordinators(
     caller: &Caller,
     version: i16,
@@ -84,11 +86,13 @@ pub(super) fn coordinators(
                 Err(refusal) => refusal,
             },
             TRANSACTION => {
-                // Most clients drop the message of the response and report an authorization failure.
+                // Most clients drop the response's message and report an authorization failure, so
+                // log the real cause.
                 let client = caller.client.map(tracing::field::display);
                 tracing::warn!(
                     client,
-                    "refused a Kafka producer with a transactional.id: transactions are not supported"
+                    "rejected a Kafka producer with a transactional.id: transactions are not \
+                     supported"
                 );
                 (
                     ErrorCode::TransactionalIdAuthorizationFailed,
@@ -123,7 +127,7 @@ pub(super) fn coordinators(
     }
 }
 
-/// Kafka's word for what a group is doing.
+/// Returns Kafka's name for a group state.
 fn state(state: GroupState) -> &'static str {
     match state {
         GroupState::Empty => "Empty",
@@ -133,7 +137,7 @@ fn state(state: GroupState) -> &'static str {
     }
 }
 
-/// Kafka's word for how the broker divides partitions.
+/// Returns Kafka's name for an assignor.
 fn assignor(assignor: Assignor) -> &'static str {
     match assignor {
         Assignor::Range => "range",
@@ -151,7 +155,7 @@ fn protocol_type(group: &GroupSummary) -> &str {
     }
 }
 
-/// The groups of the default namespace.
+/// Lists the groups of the default namespace.
 pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGroupsResponse {
     let namespace = Some(caller.settings.default_namespace.as_str());
     let groups = caller
@@ -189,7 +193,7 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
     }
 }
 
-/// Groups with their members.
+/// Describes groups and their members.
 pub(super) async fn describe(
     caller: &Caller,
     request: DescribeGroupsRequest,
@@ -202,7 +206,7 @@ pub(super) async fn describe(
         };
         let mut group = match described.await {
             Ok(group) => described_group(caller, name, group),
-            // As Kafka says it of a group that is not there.
+            // Kafka reports an unknown group as `Dead`.
             Err(error) if super::error::code(&error) == ErrorCode::GroupIdNotFound => {
                 DescribedGroup {
                     group_id: name,
@@ -265,7 +269,7 @@ fn described_group(caller: &Caller, group_id: Str, group: GroupDescription) -> D
     }
 }
 
-/// What a member reads, as Kafka's tools know it. The broker itself has divided the partitions of such a group.
+/// Encodes a native member's server-side assignment in the format that Kafka's tools understand.
 fn assignment(caller: &Caller, image: &Image, partitions: &[PartitionKey]) -> Bytes {
     let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for partition in partitions {

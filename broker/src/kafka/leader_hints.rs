@@ -1,4 +1,5 @@
-//! The leaders that a Produce response names (KIP-951), so that a client can retry without a Metadata request.
+//! The leader hints in a Produce response (KIP-951), which let a client retry without a Metadata
+//! request.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,7 @@ pub(super) struct LeaderHints {
 }
 
 impl LeaderHints {
-    /// Notes the leader of a partition, if it is another broker that the client can reach.
+    /// Records a partition's leader, if it is another broker that the client can reach.
     pub(super) fn add(
         &mut self,
         caller: &Caller,

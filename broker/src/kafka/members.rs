@@ -1,4 +1,4 @@
-//! Members of groups: `JoinGroup`, `SyncGroup`, `Heartbeat`, `LeaveGroup`.
+//! Group membership: `JoinGroup`, `SyncGroup`, `Heartbeat` and `LeaveGroup`.
 
 use headwater_core::group::classic::{
     Assigned, Join, Joined, Leaver, Protocol, Sync, check_session_timeout,
@@ -24,18 +24,19 @@ use crate::auth::Action;
 use crate::error::BrokerError;
 use crate::facade::ClassicJoin;
 
-/// What consumers call themselves. Others, such as the workers of Kafka Connect, divide something else than partitions.
+/// The protocol type of consumers. Other members, such as Kafka Connect workers, assign resources
+/// other than partitions.
 pub(super) const CONSUMER: &str = "consumer";
 
-/// From these versions on clients join again with the id that they were given, leave many at once, and understand that a
-/// leader has nothing to divide.
+/// The first versions in which, respectively, clients rejoin with an assigned member id, several
+/// members leave in one request, and a leader can be told to skip the assignment.
 const ID_FIRST_SINCE: i16 = 4;
 const LEAVE_MANY_SINCE: i16 = 3;
 const SKIP_SINCE: i16 = 9;
 /// From this version on, a SyncGroup request must name the protocol.
 const SYNC_PROTOCOL_SINCE: i16 = 5;
 
-/// Lets a member join, once all others have.
+/// Joins a member to its group, and responds once all other members have joined.
 pub(super) async fn join(
     caller: &Caller,
     header: &RequestHeader,
@@ -105,7 +106,7 @@ fn read_join(
                 .map_or_else(String::new, |client| client.ip().to_string()),
         },
         session_timeout_ms,
-        // The first clients had one for both.
+        // Version 0 has a single timeout for both purposes.
         rebalance_timeout_ms: match request.rebalance_timeout_ms {
             -1 => session_timeout_ms,
             ms => milliseconds(ms),
@@ -123,7 +124,7 @@ fn read_join(
     })
 }
 
-/// The topics that a consumer names, for those who look at the group.
+/// Parses a consumer's subscribed topics, for group descriptions.
 fn subscription(caller: &Caller, protocol: &Protocol) -> Result<Subscription, SubscriptionError> {
     let read = ConsumerProtocolSubscription::read(protocol.metadata.clone());
     let topics = read.map(|read| read.topics).unwrap_or_default();
@@ -156,7 +157,7 @@ fn in_generation(joined: Joined) -> JoinGroupResponse {
     }
 }
 
-/// Gives a member its assignment, once the leader has brought those of all.
+/// Returns a member's assignment once the group leader has sent those of all members.
 pub(super) async fn sync(
     caller: &Caller,
     version: i16,
@@ -207,7 +208,7 @@ pub(super) async fn sync(
     }
 }
 
-/// The partitions that an assignment names, if it is a consumer's.
+/// Parses the partitions of an assignment, if it is a consumer's.
 fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<PartitionKey> {
     let read = ConsumerProtocolAssignment::read(assignment.clone());
     let topics = read
@@ -227,7 +228,7 @@ fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<
     keys.collect()
 }
 
-/// Takes a sign of life.
+/// Processes a member's heartbeat.
 pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> HeartbeatResponse {
     let heard = async {
         let group = caller.named_group(&request.group_id)?;
@@ -247,7 +248,7 @@ pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> Hea
     }
 }
 
-/// Lets members leave.
+/// Removes members from their group.
 pub(super) async fn leave(
     caller: &Caller,
     version: i16,

@@ -1,4 +1,4 @@
-//! `Metadata` and `DescribeCluster`: who leads what, and where to connect.
+//! `Metadata` and `DescribeCluster`: partition leaders and broker addresses.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -26,8 +26,8 @@ use crate::error::BrokerError;
 use crate::facade::TopicPlan;
 use crate::net::KAFKA_LISTENER;
 
-/// The number of the one broker that clients know who reach the cluster by one address. The same from each real broker, so
-/// that nothing changes when a connection leads to another one.
+/// The node id of the single broker that clients see in proxy mode. Every real broker uses the same
+/// id, so nothing changes when a connection reaches another one.
 const DOOR: i32 = 0;
 
 /// The first version of `Metadata` in which Kafka accepts topic ids.
@@ -38,7 +38,7 @@ const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;
 
 impl Caller {
-    /// The number under which the client knows this broker.
+    /// Returns the node id under which the client knows this broker.
     pub(super) fn node_id(&self) -> i32 {
         match self.sees_one() {
             true => DOOR,
@@ -46,18 +46,20 @@ impl Caller {
         }
     }
 
-    /// Whether one broker is the whole cluster to the client. Where there is but one it is that one.
+    /// Whether the client sees the cluster as one proxy broker. False in a single-broker cluster,
+    /// where it sees the real broker.
     pub(super) fn sees_one(&self) -> bool {
         self.is_door && self.broker.image().brokers().count() > 1
     }
 
-    /// The epoch of a partition's leader as the client knows it. Where one broker is the whole cluster it is told of none, and
-    /// librdkafka says 0 then.
+    /// Parses the leader epoch known to the client. A proxied client receives no epochs, and
+    /// librdkafka then sends 0, so the value is ignored.
     pub(super) fn leader_epoch(&self, asked: i32) -> Option<LeaderEpoch> {
         epoch(asked).filter(|_| !self.sees_one())
     }
 
-    /// Where the client reaches a broker: this one as it did just now, others as they have registered.
+    /// Returns a broker's address for this client: the connection's advertised address for this
+    /// broker, the registered address for others.
     pub(super) fn address_of(&self, image: &Image, id: BrokerId) -> Option<Address> {
         match id == self.broker.id() {
             true => Some(self.address.clone()),
@@ -65,7 +67,7 @@ impl Caller {
         }
     }
 
-    /// The brokers, and where the client reaches them.
+    /// Lists the brokers with their addresses for this client.
     fn brokers(&self, include_fenced: bool) -> Vec<DescribeClusterBroker> {
         let entry = |broker_id, address: Address| DescribeClusterBroker {
             broker_id,
@@ -89,13 +91,13 @@ impl Caller {
             .collect()
     }
 
-    /// The cluster's UUID as Kafka writes one: 22 characters of Base64.
+    /// Returns the cluster's UUID in Kafka's format: 22 characters of Base64.
     fn cluster_id(&self) -> Str {
         URL_SAFE_NO_PAD.encode(self.broker.cluster_id().0).into()
     }
 }
 
-/// The brokers, and the topics that were asked for.
+/// Describes the brokers and the requested topics.
 pub(super) async fn metadata(
     caller: &Caller,
     version: i16,
@@ -104,7 +106,7 @@ pub(super) async fn metadata(
     let with_operations = request.include_topic_authorized_operations;
     let mut topics = Vec::new();
     match request.topics {
-        // In version 0 an empty list meant all.
+        // In version 0 an empty list means all topics.
         Some(asked) if version > 0 || !asked.is_empty() => {
             let has_ids = asked.iter().any(|topic| !topic.topic_id.is_nil());
             if has_ids && version >= TOPIC_IDS_VERSION {
@@ -187,7 +189,7 @@ fn by_id(caller: &Caller, topic_id: Uuid) -> MetadataResponseTopic {
     }
 }
 
-/// One topic, created if it is not there and may be.
+/// Describes one topic, creating it first if it is missing and auto-creation applies.
 async fn by_name(caller: &Caller, name: Str, wants_creation: bool) -> MetadataResponseTopic {
     let (broker, image) = (&caller.broker, caller.broker.image());
     let is_reserved = names::is_internal(&name) || &*name == names::METADATA_TOPIC;
@@ -215,7 +217,7 @@ async fn by_name(caller: &Caller, name: Str, wants_creation: bool) -> MetadataRe
     }
 }
 
-/// A topic as the broker's settings want it. Another client may have been faster.
+/// Creates a topic with default settings, or returns it if another client has just created it.
 async fn created(caller: &Caller, name: &str) -> Result<Topic, BrokerError> {
     let (broker, principal) = (&caller.broker, &caller.principal);
     let name = names::meant(caller, &broker.image(), name)?.to_string();
@@ -253,7 +255,7 @@ fn led(image: &Image, partition: &Partition, partition_index: i32) -> MetadataRe
         listed.map(|id| id.0 as i32).collect()
     };
     let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
-    // Without a leader there is no epoch to go by either.
+    // A partition without a leader has no epoch either.
     let (error_code, leader_id, leader_epoch) = match partition.leader {
         Some(leader) => (0, leader.0 as i32, partition.leader_epoch.0 as i32),
         None => (ErrorCode::LeaderNotAvailable.into(), -1, -1),
@@ -269,7 +271,8 @@ fn led(image: &Image, partition: &Partition, partition_index: i32) -> MetadataRe
     }
 }
 
-/// The same for a client that knows one broker. Without epochs: whoever asks about them has to ask the true leader.
+/// Describes a partition for a proxied client. Epochs are omitted, because only the real leader can
+/// serve epoch queries.
 fn led_here(
     image: &Image,
     partition: &Partition,
@@ -287,7 +290,7 @@ fn led_here(
     }
 }
 
-/// The cluster as a whole.
+/// Describes the cluster.
 pub(super) fn cluster(
     caller: &Caller,
     request: &DescribeClusterRequest,

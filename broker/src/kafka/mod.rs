@@ -1,7 +1,7 @@
-//! Kafka's protocol for clients: from its messages to what the facade does, and back.
+//! The Kafka protocol for clients: translates its messages to facade calls and back.
 //!
-//! `connection` carries requests and answers, `request` leads each of them to the file of its API, `error` has the codes, and
-//! `names` how topics are called here.
+//! `connection` reads requests and writes responses, `request` dispatches each request to its API's
+//! module, `error` maps error codes, and `names` maps topic names.
 
 mod acls;
 mod address;
@@ -49,17 +49,18 @@ use crate::config::Settings;
 use crate::facade::Broker;
 use crate::net::{Cutoff, Incoming};
 
-/// Who asks, and where they are told to connect.
+/// The state of one client connection, including the address advertised to it.
 struct Caller {
     broker: Arc<Broker>,
     settings: Arc<Settings>,
     principal: Principal,
     address: Address,
-    /// That is the whole cluster to them: this broker hands on what others lead.
+    /// Proxy mode: the client sees this broker as the whole cluster, and requests for other leaders
+    /// are forwarded.
     is_door: bool,
-    /// Where they come from.
+    /// The client's remote address.
     client: Option<SocketAddr>,
-    /// Ends the connection.
+    /// Closes the connection.
     cutoff: Cutoff,
     /// Shared with the pending produce responses.
     pipelines: Arc<Mutex<Pipelines>>,
@@ -67,24 +68,27 @@ struct Caller {
     fetched: Notify,
 }
 
-/// The first of each kind. Else a small request that repeats a name would get a huge answer.
+/// Keeps the first entry for each key. Otherwise a small request that repeats a name would get a
+/// huge response.
 fn distinct<T, K: Ord>(mut asked: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
     let mut seen = BTreeSet::new();
     asked.retain(|one| seen.insert(key(one)));
     asked
 }
 
-/// The keys that occur more than once. Kafka rejects such entries in requests that change topics.
+/// Returns the keys that occur more than once. Kafka rejects such entries in requests that change
+/// topics.
 fn repeated<K: Ord + Clone>(keys: impl Iterator<Item = K>) -> BTreeSet<K> {
     let mut seen = BTreeSet::new();
     keys.filter(|key| !seen.insert(key.clone())).collect()
 }
 
-/// Serves until the broker is about to stop, then lets requests under way end.
+/// Serves until the broker starts shutting down, then lets in-flight requests finish.
 pub(crate) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, mut incoming: Incoming) {
     if settings.listen.kafka_advertised.is_none() {
         tracing::info!(
-            "Kafka clients are told this broker's own port; behind a mapped port or a load balancer, set listen.kafka_advertised"
+            "advertising this broker's own port to Kafka clients; behind a mapped port or a \
+             load balancer, set listen.kafka_advertised"
         );
     }
     let mut connections = JoinSet::new();

@@ -1,6 +1,8 @@
-//! How topics are called. Kafka has no namespaces: a bare name is in the default one, `namespace.name` in another.
+//! Maps topic names. Kafka has no namespaces: a bare name is in the default namespace, and
+//! `namespace.name` is in another.
 //!
-//! Each topic has one name only. With two, members of a group that use both would each read all of it.
+//! Each topic has exactly one Kafka name. With two, group members that use different names would
+//! each read the whole topic.
 
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::{Image, Topic};
@@ -19,7 +21,8 @@ use super::error::{Failure, failure};
 /// The name under which Kafka describes its metadata log.
 pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
 
-/// Whether Kafka keeps its own state in a topic of this name. Tools would take an ordinary topic for that state.
+/// Whether Kafka keeps its own state in a topic of this name. Tools would mistake an ordinary topic
+/// for that state.
 pub(super) fn is_internal(name: &str) -> bool {
     matches!(
         name,
@@ -27,7 +30,7 @@ pub(super) fn is_internal(name: &str) -> bool {
     )
 }
 
-/// The name that a Kafka client knows a topic by.
+/// Returns the name under which Kafka clients see a topic.
 pub(super) fn shown(caller: &Caller, topic: &TopicName) -> String {
     match topic.namespace() == caller.settings.default_namespace {
         true => topic.name().to_owned(),
@@ -35,7 +38,7 @@ pub(super) fn shown(caller: &Caller, topic: &TopicName) -> String {
     }
 }
 
-/// The topic that is meant. What does not exist would be in the default namespace.
+/// Resolves a Kafka topic name. A topic that does not exist resolves to the default namespace.
 pub(super) fn meant(caller: &Caller, image: &Image, name: &str) -> Result<TopicName, BrokerError> {
     let default = &caller.settings.default_namespace;
     let parse = |namespace: &str, name: &str| {
@@ -57,7 +60,8 @@ pub(super) fn meant(caller: &Caller, image: &Image, name: &str) -> Result<TopicN
     Ok(existing.unwrap_or(bare))
 }
 
-/// The key of a partition that exists and that the caller may see. The error is brief, since a request can repeat it often.
+/// Returns the key of an existing, visible partition. The error is brief, since a request can
+/// repeat it many times.
 pub(super) fn partition(topic: Option<&Topic>, index: i32) -> Result<PartitionKey, Failure> {
     let unknown = |message| {
         failure(
@@ -72,14 +76,14 @@ pub(super) fn partition(topic: Option<&Topic>, index: i32) -> Result<PartitionKe
     Ok(topic.id.partition(PartitionIdx(index)))
 }
 
-/// A topic by its id.
+/// Looks up a topic by id.
 pub(super) fn topic_by_id<'a>(
     caller: &Caller,
     image: &'a Image,
     id: Uuid,
 ) -> Result<&'a Topic, BrokerError> {
     let found = image.topic_by_id(TopicId(id));
-    // That of the groups has an id as well, and no name for clients.
+    // The groups topic has an id too, but is hidden from clients.
     let found = found.filter(|topic| image.topic(&topic.name).is_some());
     let found = found.filter(|topic| {
         caller
@@ -92,7 +96,7 @@ pub(super) fn topic_by_id<'a>(
     })
 }
 
-/// The topic that is meant, if it exists and may be used.
+/// Looks up a topic by its Kafka name and authorises `action` on it.
 pub(super) fn topic<'a>(
     caller: &Caller,
     image: &'a Image,

@@ -1,4 +1,4 @@
-//! `ListOffsets` and `OffsetForLeaderEpoch`: from a time, or an epoch, to an offset.
+//! `ListOffsets` and `OffsetForLeaderEpoch`: resolves a timestamp or an epoch to an offset.
 
 use std::collections::BTreeSet;
 
@@ -26,14 +26,14 @@ use crate::facade::Route;
 use crate::limits::KAFKA_LOOKUPS_AT_ONCE;
 use crate::partition::read::Position;
 
-/// What clients ask for in place of a time.
+/// Special values of the timestamp field.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const LARGEST_TIME: i64 = -3;
 const EARLIEST_LOCAL: i64 = -4;
 const LAST_TIERED: i64 = -5;
 
-/// Where times and the ends of the log are.
+/// Resolves timestamps and log bounds to offsets.
 pub(super) async fn list(
     caller: &Caller,
     version: i16,
@@ -86,7 +86,7 @@ pub(super) async fn list(
     }
 }
 
-/// Whether this version of ListOffsets defines a timestamp.
+/// Whether this version of ListOffsets supports the timestamp value.
 fn is_in_version(timestamp: i64, version: i16) -> bool {
     match timestamp {
         EARLIEST.. => true,
@@ -145,10 +145,10 @@ async fn find(
     })
 }
 
-/// An offset, and the time of its record if that was looked for.
+/// An offset, with its record's timestamp if the lookup was by timestamp.
 type Found = Option<(Offset, Option<i64>)>;
 
-/// The first record of this time or later.
+/// Finds the first record with a timestamp of at least `time_ms`.
 async fn at_time(caller: &Caller, partition: &Route, time_ms: i64) -> Result<Found, BrokerError> {
     let position = Position::Timestamp(time_ms);
     let resolved = caller.broker.resolve_at(partition, position).await?;
@@ -157,7 +157,7 @@ async fn at_time(caller: &Caller, partition: &Route, time_ms: i64) -> Result<Fou
         .map(|time_ms| (resolved.offset, Some(time_ms))))
 }
 
-/// The first record with the largest time: found by halving the times that it may have.
+/// Finds the first record with the largest timestamp, by binary search over timestamps.
 async fn largest_time(caller: &Caller, partition: &Route) -> Result<Found, BrokerError> {
     let mut largest = at_time(caller, partition, 0).await?;
     let mut beyond = i64::MAX;
@@ -173,7 +173,7 @@ async fn largest_time(caller: &Caller, partition: &Route) -> Result<Found, Broke
     Ok(largest)
 }
 
-/// Where epochs end, for consumers that ask whether what they have read still stands.
+/// Returns the end offsets of leader epochs, with which consumers detect log truncation.
 pub(super) fn epoch_ends(
     caller: &Caller,
     request: OffsetForLeaderEpochRequest,
@@ -185,8 +185,9 @@ pub(super) fn epoch_ends(
             .broker
             .way_of(&caller.principal, topic, asked.partition)?;
         let Route::Here(partition) = route else {
-            // Only the leader knows where epochs end, and this client cannot reach it. franz-go takes epochs from batches
-            // and reads nothing until it has an answer, so the answer is that nothing was truncated.
+            // Only the leader knows where epochs end, and this client cannot reach it. franz-go
+            // takes epochs from batches and reads nothing until it gets a response, so report that
+            // nothing was truncated.
             return Ok(epoch(asked.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
         };
         partition.check_epoch(caller.leader_epoch(asked.current_leader_epoch))?;

@@ -1,9 +1,11 @@
-//! Batches that an idempotent producer sent before it learnt that an earlier one was refused.
+//! Tracks batches that an idempotent producer sent before it learned that an earlier one was
+//! rejected.
 //!
-//! The replica sees a gap in their sequences if the obstacle has ended in between. librdkafka takes
-//! `OUT_OF_ORDER_SEQUENCE_NUMBER` for a lost batch: it bumps its epoch and resends all unacknowledged batches of all
-//! partitions, which duplicates those that were stored. The connection is the one place that sees every refusal in order,
-//! whichever broker or layer made it. It also tells the leader whether an unknown producer may resume.
+//! If the cause of the rejection has cleared in between, the replica sees a gap in their sequences.
+//! librdkafka interprets `OUT_OF_ORDER_SEQUENCE_NUMBER` as a lost batch: it bumps its epoch and
+//! resends all unacknowledged batches of all partitions, which duplicates those that were stored.
+//! The connection is the only place that sees every rejection in order, whichever broker or layer
+//! caused it. It also signals to the leader whether an unknown producer may resume.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -15,7 +17,7 @@ use headwater_record::{BatchHeader, ProducerIdentity};
 
 use crate::limits::KAFKA_REFUSED_PRODUCERS_MAX;
 
-/// Clients resend a batch with the same sequence after these.
+/// Errors after which clients resend a batch with the same sequence.
 const RETRYABLE: [ErrorCode; 7] = [
     ErrorCode::NotLeaderOrFollower,
     ErrorCode::NotEnoughReplicas,
@@ -26,13 +28,14 @@ const RETRYABLE: [ErrorCode; 7] = [
     ErrorCode::CorruptMessage,
 ];
 
-/// The producers of one connection that have a batch in flight for a partition, or whose last one got a retryable refusal.
+/// The producers of one connection that have a batch in flight for a partition, or whose last batch
+/// got a retryable error.
 #[derive(Default)]
 pub(super) struct Pipelines {
     hasher: RandomState,
     /// Keys are hashes, because clients choose the length of topic names.
     pipelines: HashMap<u64, Pipeline>,
-    /// Number of pipelines whose last batch was refused.
+    /// Number of pipelines whose last batch was rejected.
     rejected: usize,
 }
 
@@ -52,8 +55,9 @@ impl Pipelines {
         pipeline.begin(producer.base_sequence)
     }
 
-    /// Makes the refusal of a batch retryable if it directly follows a retryably refused one. A batch that skips
-    /// sequences, or is resent without its predecessor, still reports the gap. Call it in request order.
+    /// Completes a batch; call it in request order. A sequence gap is turned into a retryable error
+    /// if the batch directly follows one that got a retryable error. A batch that skips sequences,
+    /// or is resent without its predecessor, still reports the gap.
     pub(super) fn complete(
         &mut self,
         topic: &str,
@@ -64,11 +68,11 @@ impl Pipelines {
             return;
         };
         let key = self.key(topic, response.index, producer);
-        let pipeline = self.pipelines.get_mut(&key).expect("the batch has begun");
+        let pipeline = self.pipelines.get_mut(&key).expect("the batch was registered");
         let is_gap = response.error_code == i16::from(ErrorCode::OutOfOrderSequenceNumber);
         if is_gap && pipeline.follows_rejection(producer.base_sequence) {
             response.error_code = ErrorCode::NotEnoughReplicas.into();
-            let message = "the producer's previous batch was refused: send both again";
+            let message = "the producer's previous batch was rejected: send both again";
             response.error_message = Some(message.into());
         }
         let is_retryable = RETRYABLE.map(i16::from).contains(&response.error_code);
@@ -81,7 +85,8 @@ impl Pipelines {
         }
     }
 
-    /// The connection must close then. Its client resends all unacknowledged batches in order, which needs no state.
+    /// Whether too many rejections are tracked, so that the connection must close. The client then
+    /// resends all unacknowledged batches in order, which needs no state.
     pub(super) fn is_over_limit(&self) -> bool {
         self.rejected > KAFKA_REFUSED_PRODUCERS_MAX
     }

@@ -23,7 +23,7 @@ use crate::partition::reply::ReplyRoute;
 /// The first version of `Produce` whose clients can read zstd.
 const ZSTD_VERSION: i16 = 7;
 
-/// A batch on its way into a partition.
+/// An in-flight append.
 struct Appending {
     partition: Route,
     records: u32,
@@ -31,7 +31,8 @@ struct Appending {
     outcome: oneshot::Receiver<Result<Outcome, Refusal>>,
 }
 
-/// Validates and submits all batches, so that those of the next request follow them. The returned future waits for them.
+/// Validates and submits all batches, so that those of the next request are ordered after them. The
+/// returned future waits for their outcomes.
 pub(super) async fn append(
     caller: &Caller,
     version: i16,
@@ -52,7 +53,8 @@ pub(super) async fn append(
             continue;
         }
         let topic = names::topic(caller, &image, Action::Produce, &data.name);
-        // Also of batches that are refused before they are verified.
+        // Decode the headers first: batches that are rejected before verification must be tracked
+        // too.
         let header = |part: &PartitionProduceData| BatchHeader::decode(part.records.as_ref()?).ok();
         let headers: Vec<_> = data.partition_data.iter().map(header).collect();
         let mut parts = Vec::with_capacity(headers.len());
@@ -122,7 +124,7 @@ pub(super) async fn append(
     }
 }
 
-/// Rules that only Kafka's protocol has.
+/// Checks the rules that exist only in Kafka's protocol.
 fn check_header(header: &BatchHeader, version: i16) -> Result<(), (ErrorCode, &'static str)> {
     if header.base_offset != Offset::ZERO {
         let message = "the base offset of a produced batch must be 0";
@@ -135,7 +137,7 @@ fn check_header(header: &BatchHeader, version: i16) -> Result<(), (ErrorCode, &'
     Ok(())
 }
 
-/// Validates a batch and submits it with its part of the request's memory.
+/// Validates a batch and submits it with its share of the request's memory.
 async fn begin(
     caller: &Caller,
     partition: Route,
@@ -156,11 +158,11 @@ async fn begin(
         acks,
         expected_offset: None,
         order: None,
-        // KafkaJS stamps the time again on what it sends again.
+        // KafkaJS restamps the timestamps of a batch that it resends.
         duplicate_if: DuplicateIf::SameSequences,
         pipeline,
     };
-    let held = held.expect("no more is split off than there is");
+    let held = held.expect("the split is at most the available permits");
     caller
         .broker
         .append(request, ReplyRoute::Call(sender), held);
@@ -172,7 +174,7 @@ async fn begin(
     })
 }
 
-/// Waits for one batch.
+/// Waits for one batch's outcome and builds its response.
 async fn end(
     broker: &Broker,
     index: i32,
@@ -207,12 +209,12 @@ async fn end(
                 .map_or(-1, |bounds| bounds.log_start.to_i64()),
             ..Default::default()
         },
-        Ok(Outcome::StartMoved(_)) => unreachable!("an append moves no log start"),
+        Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
         Err(error) => refused(super::error::counted(broker, &error)),
     }
 }
 
-/// Gives a producer its identity.
+/// Allocates a producer id and epoch.
 pub(super) async fn identify(
     caller: &Caller,
     request: InitProducerIdRequest,

@@ -1,4 +1,4 @@
-//! `DescribeProducers`: the idempotent producers that a replica knows.
+//! `DescribeProducers`: the idempotent producers known to a replica.
 
 use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::describe_producers::{
@@ -52,7 +52,7 @@ pub(super) async fn describe(
     }
 }
 
-/// Any replica responds, as in Kafka. For a client that sees the cluster as one broker, the leader does.
+/// Any replica responds, as in Kafka. For a proxied client, the leader does.
 async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProducer>, Failure> {
     let broker = &caller.broker;
     let leader = broker.image().partition(key).and_then(|it| it.leader);
@@ -66,7 +66,7 @@ async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProdu
 
 fn too_many() -> Failure {
     let message = format!(
-        "a response ends after {DESCRIBED_PRODUCERS_MAX} producers; request fewer partitions"
+        "a response is limited to {DESCRIBED_PRODUCERS_MAX} producers; request fewer partitions"
     );
     failure(ErrorCode::PolicyViolation, message)
 }

@@ -1,4 +1,4 @@
-//! `DescribeQuorum`. Entries of the metadata log stand for offsets, and terms for leader epochs.
+//! `DescribeQuorum`. Metadata log indexes are reported as offsets, and terms as leader epochs.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Image;
@@ -74,7 +74,7 @@ fn described(caller: &Caller, image: &Image, view: &QuorumView) -> PartitionData
             ..Default::default()
         };
     };
-    // A broker that is alone counts no entries, only revisions.
+    // A single broker has no log index, only revisions.
     let high_watermark = match caller.broker.quorum().applied {
         0 => image.revision().0,
         applied => applied,
@@ -84,7 +84,8 @@ fn described(caller: &Caller, image: &Image, view: &QuorumView) -> PartitionData
         let voter = view.voters.get(&id);
         let lag = voter.and_then(|voter| voter.lag);
         let contact_ms = voter.and_then(|voter| Some(wall_ms - voter.silent_ms?));
-        // Kafka reports none for the voters of a static quorum, and Kafka tools cannot change these voters.
+        // Kafka reports no directory id for the voters of a static quorum, and Kafka tools cannot
+        // change these voters.
         let directory = image.broker(id).filter(|_| voter.is_none());
         ReplicaState {
             replica_id: id.0 as i32,
@@ -112,7 +113,7 @@ fn node(caller: &Caller, image: &Image, id: BrokerId) -> Node {
     let internal = image
         .broker(id)
         .and_then(|it| it.addresses.get(INTERNAL_LISTENER));
-    // A broker that is alone may have no internal listener.
+    // A single broker may have no internal listener.
     let address = internal
         .and_then(|it| Address::read(it))
         .or_else(|| caller.address_of(image, id));

@@ -21,7 +21,7 @@ use super::error::{Failure, failure, told};
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
 
-/// Starts, redirects or cancels reassignments. They continue after the response.
+/// Starts, changes or cancels reassignments. They continue after the response.
 pub(super) async fn alter(
     caller: &Caller,
     request: AlterPartitionReassignmentsRequest,
@@ -55,7 +55,7 @@ pub(super) async fn alter(
     }
 }
 
-/// The code and message for each partition, in the order of the request.
+/// Returns the error code and message for each partition, in request order.
 async fn results(
     caller: &Caller,
     topics: &[ReassignableTopic],
@@ -111,7 +111,8 @@ fn read(
     Ok(one)
 }
 
-/// Lists every move that adds or removes a replica, also those of `headwater cluster rebalance` and its like.
+/// Lists every move that adds or removes a replica, including those started by
+/// `headwater cluster rebalance` and similar commands.
 pub(super) fn list(
     caller: &Caller,
     request: ListPartitionReassignmentsRequest,

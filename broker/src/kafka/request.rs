@@ -1,4 +1,4 @@
-//! From a request to the file of its API.
+//! Dispatches a request to its API's module.
 
 use headwater_kafka::messages::ApiVersionsResponse;
 use headwater_kafka::{Request, RequestHeader, Response};
@@ -9,7 +9,7 @@ use super::{
     fetch, groups, log_dirs, members, metadata, offsets, produce, producers, quorum, reassignments,
 };
 
-/// Answers what is not a batch to append.
+/// Handles any request except Produce.
 pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Request) -> Answer {
     if changes_metadata(&request) {
         // Kafka's controller handles these, so they see every earlier change, whichever broker made it.
@@ -106,7 +106,7 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
         Request::DescribeAcls(_) => Response::DescribeAcls(acls::describe()),
         Request::CreateAcls(request) => Response::CreateAcls(acls::create(&request)),
         Request::DeleteAcls(request) => Response::DeleteAcls(acls::delete(&request)),
-        Request::Produce(_) => unreachable!("batches are appended as they come"),
+        Request::Produce(_) => unreachable!("the connection handles Produce itself"),
     };
     response.into()
 }

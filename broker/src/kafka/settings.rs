@@ -1,4 +1,4 @@
-//! A topic's settings as Kafka clients set them.
+//! Applies Kafka clients' changes to a topic's settings.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ pub(super) enum Operation<'a> {
     Subtract(&'a str),
 }
 
-/// The settings of a new topic. Of a repeated key, the last value counts.
+/// Parses the settings of a new topic. If a key is repeated, the last value wins.
 pub(super) fn read<'a>(
     caller: &Caller,
     given: impl Iterator<Item = (&'a str, Option<&'a str>)>,
@@ -29,7 +29,7 @@ pub(super) fn read<'a>(
     apply(caller, None, &Vec::from_iter(values))
 }
 
-/// The settings of a topic, or of one without any, after some changes.
+/// Applies `changes` to the settings of `topic`, or to empty settings if it is `None`.
 pub(super) fn apply(
     caller: &Caller,
     topic: Option<&Topic>,
@@ -60,7 +60,7 @@ pub(super) fn apply(
     Ok(config)
 }
 
-/// Rejects changes that ask for the deletion of uploaded records.
+/// Rejects changes that would delete uploaded records.
 fn check_tier(topic: Option<&Topic>, config: &TopicConfig) -> Result<(), BrokerError> {
     const DELETE_ON_DISABLE: &str = "remote.log.delete.on.disable";
     let before = topic.map(|topic| &topic.config);

@@ -1,4 +1,4 @@
-//! Memory of answers that clients have not taken.
+//! Memory for responses that clients have not yet received.
 
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -7,20 +7,20 @@ use super::share::Share;
 use crate::limits::{COLD_BUDGET_PART, FETCH_STARVED_BYTES};
 use crate::net::Cutoff;
 
-/// Memory for answers. Reads of the tier have a part for themselves, and have to do with it: as long as they wait for a
-/// store, the rest is there for all others.
+/// The memory budget for responses. Tier reads are confined to their own part, so the rest stays
+/// available while they wait for the store.
 pub struct Answers {
     hot: Share,
     cold: Share,
     beyond: Beyond,
 }
 
-/// Memory that an answer holds until it has been sent.
+/// Memory that a response holds until it has been sent.
 #[derive(Default)]
 pub struct AnswerMemory {
     hot: Option<OwnedSemaphorePermit>,
     cold: Option<OwnedSemaphorePermit>,
-    /// Held by the one answer that is larger than what it has of the memory.
+    /// Held by the single response that is allowed to exceed its reservation.
     beyond: Option<Turn>,
 }
 
@@ -37,13 +37,13 @@ impl Answers {
         }
     }
 
-    /// Bytes that are held.
     pub fn used_bytes(&self) -> usize {
         self.hot.used_bytes() + self.cold.used_bytes()
     }
 
-    /// Memory for an answer of up to `bytes`, and how large it may be. If there is none left, a small one is read without:
-    /// a reader that does not take its data must not starve the others.
+    /// Reserves up to `bytes` for a response, and returns the allowed size. If the budget is
+    /// exhausted, a small response is allowed without a reservation, so that a stalled reader
+    /// cannot starve the others.
     pub fn take(&self, bytes: usize) -> (usize, AnswerMemory) {
         let (bytes, hot) = or_starved(&self.hot, bytes);
         let memory = AnswerMemory {
@@ -53,8 +53,8 @@ impl Answers {
         (bytes, memory)
     }
 
-    /// The same for what has to come from the tier, in exchange for memory that was taken for it before: whoever waits for
-    /// the tier keeps nothing that others could use.
+    /// Exchanges `bytes` of a reservation for memory from the tier's part, and returns the allowed
+    /// size. A fetch that waits for the tier thus holds nothing that others could use.
     pub fn exchange_for_cold(&self, held: &mut AnswerMemory, bytes: usize) -> usize {
         give_back(&mut held.hot, bytes);
         let (bytes, cold) = or_starved(&self.cold, bytes);
@@ -62,8 +62,8 @@ impl Answers {
         bytes
     }
 
-    /// Raises what is held to `bytes`, if there is so much just now; else waits for the turn of the one answer that may go
-    /// beyond the memory.
+    /// Grows the reservation to `bytes` if that much is free. Otherwise waits for the overdraft
+    /// slot, which lets one response exceed the budget.
     pub async fn raise(&self, held: &mut AnswerMemory, bytes: usize, reader: &Cutoff) {
         let missing = bytes.saturating_sub(held.bytes());
         match (self.hot.try_take(missing), &mut held.hot) {
@@ -75,13 +75,13 @@ impl Answers {
 }
 
 impl AnswerMemory {
-    /// What is held of the memory for answers.
+    /// Returns the reserved bytes.
     pub fn bytes(&self) -> usize {
         let permits = self.hot.iter().chain(&self.cold);
         permits.map(OwnedSemaphorePermit::num_permits).sum()
     }
 
-    /// Gives back what is beyond so many bytes.
+    /// Releases everything above `bytes`.
     pub fn keep(&mut self, bytes: usize) {
         let mut more = self.bytes().saturating_sub(bytes);
         for permit in [&mut self.hot, &mut self.cold] {
@@ -89,13 +89,13 @@ impl AnswerMemory {
         }
     }
 
-    /// Gives back what was taken for reads of the tier.
+    /// Releases the memory reserved for tier reads.
     pub fn release_cold(&mut self) {
         self.cold = None;
     }
 }
 
-/// Memory for so many bytes, or leave to read a few without.
+/// Reserves `bytes`, or else allows a small read without a reservation.
 fn or_starved(share: &Share, bytes: usize) -> (usize, Option<OwnedSemaphorePermit>) {
     match share.try_take(bytes) {
         Some(permit) => (bytes, Some(permit)),
@@ -103,7 +103,7 @@ fn or_starved(share: &Share, bytes: usize) -> (usize, Option<OwnedSemaphorePermi
     }
 }
 
-/// Gives so many bytes back, if there are as many; how many there were.
+/// Releases up to `bytes`, and returns the amount released.
 fn give_back(held: &mut Option<OwnedSemaphorePermit>, bytes: usize) -> usize {
     let Some(permit) = held else {
         return 0;

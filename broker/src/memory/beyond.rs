@@ -1,7 +1,7 @@
-//! The turn of the one answer that goes beyond the memory for answers.
+//! The overdraft slot, which lets one response at a time exceed the response budget.
 //!
-//! It ends when the answer has been sent, and that is up to its reader. One that does not take it while another waits for
-//! the turn loses its connection, and with it all that was kept for it.
+//! The slot is released when the response has been sent, which depends on its reader. A reader that
+//! stalls while another waits for the slot is disconnected, which frees all its memory.
 
 use std::sync::Arc;
 
@@ -12,16 +12,17 @@ use tokio::time::{Instant, timeout_at};
 use crate::limits::BEYOND_TAKEN_MAX;
 use crate::net::Cutoff;
 
-/// The place for one answer beyond the memory for answers.
+/// The slot for one response that exceeds the response budget.
 pub(super) struct Beyond {
     place: Arc<Semaphore>,
     holder: Holder,
 }
 
-/// Since when the turn is held, and by whom; nobody, if that one was cut off.
+/// The time at which the slot was acquired, and its holder's connection. `None` if it is free or
+/// the holder was disconnected.
 type Holder = Arc<Mutex<Option<(Instant, Cutoff)>>>;
 
-/// Held as long as the answer is.
+/// Holds the overdraft slot for the lifetime of a response.
 pub(super) struct Turn {
     holder: Holder,
     _place: OwnedSemaphorePermit,
@@ -29,7 +30,8 @@ pub(super) struct Turn {
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        // Before the place is free: the next one is not to be taken for this one.
+        // Clear the holder before the slot is released, so that the next holder is not mistaken for
+        // this one.
         *self.holder.lock() = None;
     }
 }
@@ -44,7 +46,8 @@ impl Default for Beyond {
 }
 
 impl Beyond {
-    /// Waits for the turn, and cuts off whoever holds it for longer than [`BEYOND_TAKEN_MAX`].
+    /// Waits for the slot, disconnecting any reader that holds it for longer than
+    /// [`OVERDRAFT_HOLD_MAX`].
     pub(super) async fn take(&self, reader: &Cutoff) -> Turn {
         let place = self.place.clone().acquire_owned();
         tokio::pin!(place);
@@ -55,7 +58,7 @@ impl Beyond {
                 *self.holder.lock() = Some((Instant::now(), reader.clone()));
                 return Turn {
                     holder: self.holder.clone(),
-                    _place: place.expect("it is never closed"),
+                    _place: place.expect("the semaphore is never closed"),
                 };
             }
             let is_overdue = |held: &mut (Instant, Cutoff)| Some(held.0) == since;

@@ -1,4 +1,4 @@
-//! Finding the memory limit of this process: control groups v1 and v2, else the machine.
+//! Detects this process's memory limit from cgroups v1 and v2, or else from the machine's memory.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -7,14 +7,15 @@ use std::{fs, io::ErrorKind};
 use super::{LimitSource, MemoryLimit};
 
 impl MemoryLimit {
-    /// The tightest limit on this process. `root` is `/`, or a made tree in tests.
+    /// Returns the tightest limit on this process. `root` is `/`, or a fake tree in tests.
     ///
-    /// Every control group from ours up to the mount point counts, in both hierarchies, for a
-    /// limit on an ancestor binds us too. A limit at or above the machine's memory is none.
+    /// Every cgroup from the process's own up to the mount point counts, in both hierarchies,
+    /// because an ancestor's limit applies too. A limit at or above the machine's memory is
+    /// ignored.
     ///
     /// # Errors
-    /// When `/proc/meminfo` is there, but cannot be read or has no `MemTotal`. Control groups that
-    /// cannot be read count as absent.
+    /// When `/proc/meminfo` exists but cannot be read or has no `MemTotal`. Unreadable cgroups
+    /// count as absent.
     pub fn detect(root: &Path) -> io::Result<MemoryLimit> {
         let machine_bytes = machine_bytes(root)?;
         let mut tightest = None;
@@ -44,7 +45,7 @@ impl MemoryLimit {
 
 fn machine_bytes(root: &Path) -> io::Result<u64> {
     let text = match fs::read_to_string(root.join("proc/meminfo")) {
-        // In a bare root folder nobody has mounted it.
+        // `/proc` is not mounted in a bare root directory.
         Err(error) if error.kind() == ErrorKind::NotFound => {
             let kernel = rustix::system::sysinfo();
             return Ok(kernel.totalram * u64::from(kernel.mem_unit));
@@ -65,16 +66,16 @@ fn machine_bytes(root: &Path) -> io::Result<u64> {
         .ok_or_else(missing)
 }
 
-/// Where a hierarchy with memory limits is mounted.
+/// The mount of a cgroup hierarchy with memory limits.
 struct Mount {
     /// `memory.max` (v2) or `memory.limit_in_bytes` (v1).
     limit_name: &'static str,
-    /// The group that is seen at the mount point.
+    /// The cgroup that is mounted there.
     group: String,
     point: String,
 }
 
-/// Every file that may hold a limit for us, our own group's first.
+/// Returns every file that may hold a limit for this process, starting with its own cgroup's.
 fn limit_files(root: &Path) -> Vec<PathBuf> {
     let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
     let groups = read("proc/self/cgroup");
@@ -83,8 +84,8 @@ fn limit_files(root: &Path) -> Vec<PathBuf> {
         let Some(group) = groups.lines().find_map(|line| own_group(line, &mount)) else {
             continue;
         };
-        // Without a cgroup namespace the group's path begins with what is mounted; with one it may
-        // begin with "/..". Then the mount point is the nearest group that we can see.
+        // Without a cgroup namespace, the group's path starts with the mounted group. With one it
+        // may start with "/..", and the mount point is then the nearest visible group.
         let below = Path::new(group)
             .strip_prefix(&mount.group)
             .unwrap_or(Path::new(""));
@@ -119,7 +120,7 @@ fn mount(line: &str) -> Option<Mount> {
     })
 }
 
-/// Our group in the hierarchy of `mount`, from a line of /proc/self/cgroup:
+/// Parses this process's cgroup in the hierarchy of `mount` from a line of `/proc/self/cgroup`:
 /// `4:memory:/group` (v1) or `0::/group` (v2).
 fn own_group<'a>(line: &'a str, mount: &Mount) -> Option<&'a str> {
     let mut fields = line.splitn(3, ':');

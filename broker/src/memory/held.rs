@@ -1,4 +1,4 @@
-//! Memory that is held by the bytes of an answer on their way.
+//! Ties a response's memory reservation to its in-flight bytes.
 
 use std::sync::Arc;
 
@@ -7,22 +7,23 @@ use parking_lot::Mutex;
 
 use super::AnswerMemory;
 
-/// Memory of the messages that an answer's next bytes are made of.
+/// The reservations of the messages that make up a response's next bytes.
 ///
-/// A transport may take over a message whole, however little its reader takes, and ask for the next one. So it is the bytes
-/// that hold the memory, until the last of them is sent or dropped.
+/// A transport may accept a whole message and request the next, however little its peer reads. The
+/// bytes themselves therefore hold the memory, until the last of them is sent or dropped.
 #[derive(Clone, Default)]
 pub struct Held(Arc<Mutex<Messages>>);
 
 #[derive(Default)]
 struct Messages {
     memory: Vec<Arc<AnswerMemory>>,
-    /// Bytes of theirs have left: then all have when the next message comes.
+    /// Whether any of their bytes were handed to the transport. If so, all have been by the time
+    /// the next message arrives.
     have_left: bool,
 }
 
 impl Held {
-    /// Before the message is given to the transport.
+    /// Adds a message's reservation. Call it before the message is given to the transport.
     pub fn hold(&self, memory: AnswerMemory) {
         let mut messages = self.0.lock();
         if std::mem::take(&mut messages.have_left) {
@@ -31,12 +32,13 @@ impl Held {
         messages.memory.push(Arc::new(memory));
     }
 
-    /// When all bytes have left, which hold their memory by themselves.
+    /// Drops these references once all bytes are handed over, which then hold the memory
+    /// themselves.
     pub fn let_go(&self) {
         *self.0.lock() = Messages::default();
     }
 
-    /// The same bytes, which hold the memory from now on.
+    /// Wraps `bytes` so that they hold the reservations.
     pub fn tie(&self, bytes: Bytes) -> Bytes {
         let mut messages = self.0.lock();
         if messages.memory.is_empty() {

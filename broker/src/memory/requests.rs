@@ -1,25 +1,27 @@
-//! Memory of requests that were received and not answered.
+//! Memory for requests that were received and are not yet completed.
 
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::share::Share;
 
-/// What a request costs beside its bytes.
+/// Memory cost of a request in addition to its bytes.
 const REQUEST_OVERHEAD_BYTES: usize = 1 << 10;
 
-/// Memory for what clients send. Whoever waits for it reads nothing more: here back-pressure begins.
+/// The memory budget for client requests. A connection that waits for it stops reading, which
+/// applies back-pressure.
 pub struct Ingest(Share);
 
-/// Memory for what the cluster sends itself. Clients cannot use it up.
+/// The memory budget for the cluster's internal requests. Clients cannot exhaust it.
 #[derive(Clone)]
 pub struct Peers(Share);
 
-/// What one follower may have on its way is at most this part of the memory, so that some who do not take theirs hold up
-/// nobody.
+/// One follower's in-flight data is limited to the budget divided by this, so that a few stalled
+/// followers cannot block the others.
 const FOLLOWERS_PART: usize = 8;
 
 impl Peers {
-    /// Memory for what goes to a follower, and how much that may be: up to `bytes`. `None` if there is none left.
+    /// Reserves up to `bytes` for a response to a follower, and returns the allowed size. `None` if
+    /// the budget is exhausted.
     pub fn for_follower(&self, bytes: usize) -> Option<(usize, OwnedSemaphorePermit)> {
         let bytes = bytes.min(self.0.bytes() / FOLLOWERS_PART);
         Some((bytes, self.0.try_take(bytes)?))
@@ -33,12 +35,11 @@ macro_rules! requests {
                 $share(Share::new(bytes))
             }
 
-            /// Waits until a request of so many bytes may be held.
+            /// Waits until memory for a request of `bytes` is available, and reserves it.
             pub async fn take(&self, bytes: usize) -> OwnedSemaphorePermit {
                 self.0.take(bytes + REQUEST_OVERHEAD_BYTES).await
             }
 
-            /// Bytes that are held.
             pub fn used_bytes(&self) -> usize {
                 self.0.used_bytes()
             }

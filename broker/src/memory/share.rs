@@ -1,10 +1,10 @@
-//! A part of the memory, and what is taken of it.
+//! A share of the memory, with its reservations.
 
 use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// So many bytes, and how many of them are taken.
+/// A byte budget backed by a semaphore.
 #[derive(Clone)]
 pub(super) struct Share {
     bytes: usize,
@@ -29,7 +29,7 @@ impl Share {
         self.bytes - self.left.available_permits()
     }
 
-    /// Waits for memory; whoever wants more than there is gets all of it.
+    /// Waits for `bytes` of memory. A request for more than the whole share gets all of it.
     pub(super) async fn take(&self, bytes: usize) -> OwnedSemaphorePermit {
         let permits = u32::try_from(bytes.min(self.bytes)).unwrap_or(u32::MAX);
         let taken = self.left.clone().acquire_many_owned(permits).await;

@@ -1,35 +1,35 @@
 //! The memory limit and its division.
 //!
-//! [`MemoryLimit::detect`] finds the limit; [`MemorySplit::divide`] is a function of the limit and
-//! of the settings that need memory, and of nothing else.
+//! [`MemoryLimit::detect`] finds the limit. [`MemorySplit::divide`] is a pure function of the limit
+//! and of the settings that need memory.
 
 use std::fmt;
 use std::path::PathBuf;
 
 use crate::limits::{KAFKA_PRODUCE_BYTES_MAX, KAFKA_PRODUCE_BYTES_MIN, KIB, MIB};
 
-/// The process itself: code, runtime, metadata, allocator slack. The goal for an idle broker is
-/// 40 MB resident, of which the code pages are shared and can be dropped.
+/// Memory of the process itself: code, runtime, metadata and allocator slack. The target for an
+/// idle broker is 40 MB resident, of which the code pages are shared and can be evicted.
 pub const BASELINE_BYTES: u64 = 32 * MIB;
 
-/// The goal for one idle partition, all state included.
+/// Target memory of one idle partition, including all its state.
 pub const PARTITION_BYTES: u64 = 8 * KIB;
 
-/// One idle connection: HTTP/2 state, its task, and socket buffers charged to the control group.
+/// Memory of one idle connection: HTTP/2 state, its task, and socket buffers charged to the cgroup.
 pub const CONNECTION_BYTES: u64 = 32 * KIB;
 
-/// One upload: two parts on their way, and one that is being filled.
+/// Memory of one upload: two parts in flight and one being filled.
 pub const UPLOAD_BYTES: u64 = 16 * MIB;
 
-/// The least room for produced and for fetched bytes: below this a few clients with large batches
-/// would wait for each other.
+/// Minimum budget for produced bytes and for fetched bytes. Below it, a few clients with large
+/// batches would wait for each other.
 pub const IN_FLIGHT_BYTES_MIN: u64 = 16 * MIB;
 
-/// Of the memory for requests, the part that is kept for the cluster's own: half of it for replicas, half for what other
-/// brokers have handed on.
+/// The request memory divided by this is kept for the cluster's internal requests: half for
+/// replication, half for forwarded requests.
 const PEERS_PART: u64 = 4;
 
-/// Of what is left after all minima, the hundredth parts that produce and fetch get each.
+/// Percentage of the memory left after all minimums that produce and fetch each get.
 const SHARE_PERCENT: u64 = 30;
 
 /// The minimum for consumer groups, about 1,000 small ones. Part of [`BASELINE_BYTES`].
@@ -44,24 +44,22 @@ const FOLLOWERS_BYTES_MIN: u64 = 4 * MIB;
 /// The followers' percentage of the memory above the minima.
 const FOLLOWERS_PERCENT: u64 = 5;
 
-/// A memory limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemoryLimit {
     /// Bytes that this process may use.
     pub bytes: u64,
-    /// Where the number came from.
     pub source: LimitSource,
 }
 
-/// Where a memory limit came from.
+/// The origin of a memory limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LimitSource {
     /// The setting `memory.limit_bytes`.
     Setting,
-    /// A control group, by the file that holds the limit.
+    /// A cgroup, with the path of its limit file.
     Cgroup(PathBuf),
-    /// There is no limit: half of the machine's memory, for the broker is rarely alone and the
-    /// page cache serves its reads.
+    /// No limit is set, so half of the machine's memory is used: the broker rarely runs alone, and
+    /// the page cache serves its reads.
     HalfOfMachine,
 }
 
@@ -75,47 +73,46 @@ impl fmt::Display for LimitSource {
     }
 }
 
-/// What the settings need memory for.
+/// The settings that determine the minimum memory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Needs {
-    /// The most partitions on this broker.
+    /// Maximum number of partitions on this broker.
     pub partitions_max: u64,
-    /// The most client connections at once.
+    /// Maximum number of concurrent client connections.
     pub connections_max: u64,
     /// The largest batch that new topics accept by default.
     pub message_bytes_max: u64,
-    /// The most bytes that one fetch answers with.
+    /// Maximum size of a fetch response.
     pub fetch_bytes_max: u64,
-    /// What is kept of the tier; 0 without one.
+    /// Size of the tier cache; 0 without a tier.
     pub tier_cache_bytes: u64,
-    /// Segments that are uploaded at once.
+    /// Number of concurrent segment uploads.
     pub tier_uploads: u64,
 }
 
 /// The memory limit, divided. The parts add up to `limit.bytes`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemorySplit {
-    /// What was divided.
     pub limit: MemoryLimit,
     /// The process itself.
     pub baseline_bytes: u64,
-    /// State of partitions: the most partitions times [`PARTITION_BYTES`].
+    /// Partition state: the partition limit times [`PARTITION_BYTES`].
     pub partitions_bytes: u64,
-    /// Idle connections: the most connections times [`CONNECTION_BYTES`].
+    /// Idle connections: the connection limit times [`CONNECTION_BYTES`].
     pub connections_bytes: u64,
-    /// What is kept of the tier, and uploads under way: [`UPLOAD_BYTES`] each.
+    /// The tier cache, plus [`UPLOAD_BYTES`] for each concurrent upload.
     pub tier_bytes: u64,
-    /// Batches received and not yet answered, over all connections.
+    /// Batches received and not yet acknowledged, over all connections.
     pub produce_bytes: u64,
-    /// The same for what the cluster sends itself.
+    /// In-flight requests between brokers.
     pub peers_bytes: u64,
-    /// Batches read and not yet taken by the client, over all connections.
+    /// Batches read and not yet sent to the client, over all connections.
     pub fetch_bytes: u64,
     /// Fetch responses from leaders, until their batches are appended.
     pub followers_bytes: u64,
     /// Members and offsets of the consumer groups that this broker coordinates.
     pub groups_bytes: u64,
-    /// Not given out: room for the page cache.
+    /// Left free for the page cache.
     pub unassigned_bytes: u64,
 }
 
@@ -137,17 +134,16 @@ pub struct MemorySplit {
     tier_bytes.div_ceil(MIB)
 )]
 pub struct TooSmall {
-    /// The limit.
     pub limit: MemoryLimit,
-    /// The least limit that these settings work with.
+    /// The smallest limit that these settings allow.
     pub minimum_bytes: u64,
-    /// What partitions need of it.
+    /// The part of the minimum for partitions.
     pub partitions_bytes: u64,
-    /// What connections need of it.
+    /// The part of the minimum for connections.
     pub connections_bytes: u64,
-    /// What produce and fetch need of it together.
+    /// The part of the minimum for produce and fetch together.
     pub in_flight_bytes: u64,
-    /// What the tier needs of it.
+    /// The part of the minimum for the tier.
     pub tier_bytes: u64,
 }
 
@@ -199,8 +195,8 @@ impl MemorySplit {
         })
     }
 
-    /// The largest produce request of a Kafka client. One that exceeds the share for produce takes all of it, and displaces
-    /// page cache for the rest.
+    /// Returns the maximum size of a Kafka produce request. A request that exceeds the produce
+    /// share takes all of it, and displaces page cache for the rest.
     pub fn kafka_produce_bytes_max(&self) -> usize {
         // Followers and groups rarely fill their shares, and the page cache uses the rest.
         let spare =
@@ -214,7 +210,7 @@ impl MemorySplit {
         self.followers_bytes / 2
     }
 
-    /// The parts with what each is for, in the order of the fields.
+    /// Returns the parts with their labels, in field order.
     pub fn parts(&self) -> [(&'static str, u64); 10] {
         [
             ("the process itself", self.baseline_bytes),

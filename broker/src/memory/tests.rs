@@ -6,7 +6,7 @@ use tempfile::TempDir;
 use super::{LimitSource, MemoryLimit, MemorySplit, Needs};
 use crate::limits::{GIB, MIB};
 
-/// A made `/` with 8 GiB of memory and these files.
+/// Builds a fake root directory with 8 GiB of memory and these files.
 fn machine(files: &[(&str, &str)]) -> TempDir {
     let root = tempfile::tempdir().unwrap();
     let meminfo = (
@@ -160,7 +160,7 @@ fn limit(bytes: u64) -> MemoryLimit {
     }
 }
 
-/// Limit, then requests, fetch and unassigned in whole MiB.
+/// Checks the memory for requests, fetch and the page cache at a limit, all in whole MiB.
 fn check_split(limit_mib: u64, expected: (u64, u64, u64)) {
     let split = MemorySplit::divide(&limit(limit_mib * MIB), &DEFAULTS).unwrap();
     let sum: u64 = split.parts().iter().map(|(_, bytes)| bytes).sum();

@@ -1,4 +1,4 @@
-//! What a newer image asks of this broker. Pure.
+//! Computes the changes that a newer image requires of this broker. Does no I/O.
 
 use std::collections::BTreeSet;
 
@@ -7,33 +7,34 @@ use headwater_core::metadata::{Broker, Image, KAFKA_LEVEL, Partition, Topic};
 use headwater_core::role::Role;
 use headwater_log::PartitionKey;
 
-/// What differs between two images, for one broker.
+/// The difference between two images, as it affects one broker.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Changes {
-    /// Partitions of which it holds a replica from now on.
+    /// Partitions of which the broker now holds a replica.
     pub(super) opened: Vec<PartitionKey>,
-    /// Partitions of which it holds none any more, though they are there.
+    /// Existing partitions of which the broker no longer holds a replica.
     pub(super) taken_away: Vec<PartitionKey>,
-    /// Partitions that it leads or follows in another way: under another epoch, or with others.
+    /// Partitions in which the broker's role has changed, for example its epoch or its peers.
     pub(super) roles: Vec<PartitionKey>,
-    /// Topics with other settings.
+    /// Topics whose settings have changed.
     pub(super) configured: Vec<TopicId>,
-    /// Partitions with another head in the tier.
+    /// Partitions whose tier head has changed.
     pub(super) tiered: Vec<PartitionKey>,
-    /// Topics that are gone and had a replica here, with the number of their partitions.
+    /// Deleted topics that had a replica here, with their partition counts.
     pub(super) deleted: Vec<(TopicId, u32)>,
-    /// Topics that had a replica here and came and went between the images.
+    /// Topics with a replica here that were both created and deleted between the two images.
     pub(super) unseen: Vec<TopicId>,
-    /// Clients have to know: topics, leaders or brokers are others.
+    /// Whether topics, leaders or brokers have changed, which clients must learn.
     pub(super) topology: bool,
 }
 
-/// Two images, as one broker sees them.
+/// The two images being compared for one broker.
 struct Between<'a> {
     before: &'a Image,
     after: &'a Image,
     own: BrokerId,
-    /// Brokers or the feature level have changed, which can change the role of a partition that is the same.
+    /// Whether the brokers or the feature level have changed, which can change the role in an
+    /// unchanged partition.
     has_other_peers: bool,
 }
 
@@ -47,13 +48,13 @@ impl Changes {
             has_other_peers: peers(before) != peers(after)
                 || before.feature_level() != after.feature_level(),
         };
-        // The feature level decides the limit of producers.
+        // The feature level determines the producer limit.
         let same_defaults = before.topic_defaults() == after.topic_defaults()
             && (before.feature_level() >= KAFKA_LEVEL) == (after.feature_level() >= KAFKA_LEVEL);
         let all_same = same_defaults && !between.has_other_peers;
         for topic in after.all_topics() {
             match before.topic_by_id(topic.id) {
-                // Images share what has not changed.
+                // Images share unchanged topics.
                 Some(known) if std::ptr::eq(known, topic) && all_same => {}
                 known => {
                     let configured = known.is_some_and(|known| {
@@ -94,12 +95,13 @@ impl Changes {
         changes
     }
 
-    /// Whether there is something to unlink, or to be confirmed as gone.
+    /// Whether there are files to unlink or deletions to confirm.
     pub(super) fn leave_files(&self) -> bool {
         !self.deleted.is_empty() || !self.unseen.is_empty()
     }
 
-    /// A start knows them all, and no topic comes and goes with one command.
+    /// Returns the topics created and deleted between the images. Startup finds all of them anyway,
+    /// and a single command cannot do both.
     fn unseen(&self, between: &Between<'_>) -> Vec<TopicId> {
         let Between {
             before, after, own, ..
@@ -160,7 +162,7 @@ impl Changes {
     }
 }
 
-/// What leaders are told of other brokers.
+/// Returns the state of other brokers that leaders receive.
 fn peers(image: &Image) -> Vec<impl PartialEq> {
     let registered = image.brokers();
     let facts = |broker: &Broker| (broker.id, broker.epoch, broker.fenced);

@@ -1,4 +1,4 @@
-//! The thread that owns the metadata's backend: commands in, one order, a new image for all to see.
+//! The thread that owns the metadata backend. It orders commands and publishes each new image.
 
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, OnceLock};
@@ -21,29 +21,30 @@ use crate::error::BrokerError;
 use crate::limits::{METADATA_COMMANDS_PER_GROUP_MAX, QUORUM_TICK};
 use crate::storage::Storage;
 
-/// Who decides.
+/// The backend that orders commands.
 pub(super) enum Backend {
-    /// This broker, which is alone.
+    /// A local backend, for a single broker.
     Alone(Box<LocalBackend>),
-    /// The quorum of several.
+    /// The quorum of several brokers.
     Quorum(Box<Member>),
 }
 
-/// What makes a broker that is alone the first of several, once another one joins.
+/// Everything that a single broker needs to found a quorum when another broker joins.
 pub(super) struct Founding {
     pub(super) disk: Arc<dyn Disk>,
-    /// How this broker has registered: below feature level 3 clusters keep no addresses.
+    /// This broker's registration. It is proposed again, because below feature level 3 clusters
+    /// store no addresses.
     pub(super) own: RegisterBroker,
     pub(super) parts: MemberParts,
 }
 
 pub(super) struct Driver {
     pub(super) backend: Backend,
-    /// `None` without a way to other brokers.
+    /// `None` if there is no route to other brokers.
     pub(super) founding: Option<Founding>,
     pub(super) failure: Arc<Failure>,
     pub(super) image: Arc<ArcSwap<Image>>,
-    /// Tells the reconciler that there is another image.
+    /// Notifies the reconciler of a new image.
     pub(super) news: Sender<()>,
 }
 
@@ -65,7 +66,7 @@ impl Driver {
                     first => first,
                 },
             };
-            // Whatever waits is one group: it shares the syncs.
+            // All queued commands form one group, which shares the syncs.
             let mut group = Vec::new();
             let mut stop = None;
             let rest = std::iter::from_fn(|| mailbox.try_recv().ok());
@@ -90,10 +91,11 @@ impl Driver {
     fn take(&mut self, from_others: FromOthers) {
         match (&mut self.backend, from_others, self.failure.storage.get()) {
             (Backend::Quorum(member), from_others, _) => member.take(from_others),
-            // To go on alone would make two clusters of one.
+            // Continuing alone would split the cluster in two.
             (Backend::Alone(_), FromOthers::Input(_), Some(storage)) => storage.give_up(
-                "other brokers know this broker as one of several, but its data directory is from before they joined; \
-                 replace the broker with an empty data directory",
+                "other brokers know this broker as a member of their cluster, but its data \
+                 directory is from before they joined; replace the broker with an empty data \
+                 directory",
             ),
             (Backend::Alone(_), ..) => {}
         }
@@ -142,7 +144,7 @@ impl Driver {
         }
     }
 
-    /// The first command of another broker makes the metadata that of several.
+    /// Converts the local backend into a quorum when another broker first registers.
     fn found_if_joined(&mut self, group: &[(Command, Reply)]) -> Result<(), MetadataError> {
         let (Backend::Alone(alone), Some(founding)) = (&mut self.backend, &self.founding) else {
             return Ok(());
@@ -158,7 +160,7 @@ impl Driver {
         alone.propose(Command::RaiseFeatureLevel { level })?;
         let own = alone.propose(founding.own.clone())?.broker;
         let quorum = Quorum::found(founding.disk.clone(), alone, own)?;
-        tracing::info!(%own, "another broker joins; the metadata is decided by a quorum from here on");
+        tracing::info!(%own, "another broker is joining; a quorum manages the metadata from now on");
         let member = Member::new(quorum, founding.parts.clone());
         self.backend = Backend::Quorum(Box::new(member));
         Ok(())
@@ -184,8 +186,8 @@ impl Driver {
     }
 }
 
-/// Tries once more with the reserve if the disk is full: what frees a full disk begins with a
-/// command, such as a head that lets local copies go, or a deletion.
+/// Retries once with the reserve if the disk is full. Freeing a full disk starts with a command,
+/// such as a deletion or a tier head that allows local copies to be dropped.
 fn with_reserve<T>(
     storage: &OnceLock<Arc<Storage>>,
     mut write: impl FnMut() -> Result<T, MetadataError>,

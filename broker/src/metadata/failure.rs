@@ -1,4 +1,4 @@
-//! Stops the broker when a part of the metadata's machinery fails. It would otherwise serve from a frozen image.
+//! Stops the broker when a metadata thread fails. It would otherwise serve from a frozen image.
 
 use std::sync::{Arc, OnceLock};
 
@@ -6,7 +6,8 @@ use parking_lot::Mutex;
 
 use crate::storage::Storage;
 
-/// The first fatal error. The metadata thread starts before the storage, which stops the broker, is open.
+/// The first fatal error. It is stored here because the metadata thread starts before the storage,
+/// which stops the broker, is open.
 #[derive(Default)]
 pub(super) struct Failure {
     pub(super) storage: OnceLock<Arc<Storage>>,
@@ -14,7 +15,7 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    /// Returns the reason of an earlier failure, if there was one.
+    /// Attaches the opened storage. Returns the reason of an earlier failure, if any.
     pub(super) fn attach(&self, storage: Arc<Storage>) -> Option<String> {
         let reason = self.reason.lock();
         drop(self.storage.set(storage));

@@ -3,17 +3,17 @@
 use super::MetadataHandle;
 use crate::replication::InSyncProposals;
 
-/// Proposes what leaders ask for, for as long as it is polled. They ask again for what was not decided.
+/// Proposes queued changes for as long as it is polled. Leaders repeat those that were not decided.
 pub async fn run(proposals: &InSyncProposals, metadata: &MetadataHandle) {
     loop {
         let change = proposals.next(metadata.own()).await;
         match metadata.propose(change).await {
             Ok(judged) => {
                 for (key, refused) in judged.refused {
-                    tracing::debug!(?key, %refused, "an in-sync set stays as it is");
+                    tracing::debug!(?key, %refused, "an ISR change was rejected");
                 }
             }
-            Err(error) => tracing::warn!(%error, "in-sync sets could not be changed"),
+            Err(error) => tracing::warn!(%error, "cannot change the ISR of partitions"),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Tells the metadata how far logs reach, where every replica may have lost records in a power cut: the one that has most
-//! leads.
+//! Reports log end offsets to the metadata when every replica may have lost records in a power
+//! failure. The replica with the longest log becomes leader.
 
 use std::collections::BTreeMap;
 
@@ -14,11 +14,11 @@ use crate::findings::{Finding, FindingReason, Findings};
 use crate::limits::LOG_ENDS_RETRY;
 use crate::partition::registry::Registry;
 
-/// Goes on for as long as it is polled.
+/// Runs for as long as it is polled.
 pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Findings) {
     let own = metadata.own();
     let mut topology = metadata.watch_topology();
-    // Partitions that were asked for their log end and have no leader yet, with their loss epoch at that time.
+    // Leaderless partitions whose log end was requested, with their loss epoch at that time.
     let mut electing = BTreeMap::new();
     loop {
         topology.mark_unchanged();
@@ -42,7 +42,8 @@ pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Find
         }
         let changed = match all_told {
             true => topology.changed().await,
-            // The quorum was lost just then, and nothing else may ever change.
+            // Retry after a delay: the quorum may have been lost, and no other change may ever
+            // arrive.
             false => timeout(LOG_ENDS_RETRY, topology.changed())
                 .await
                 .unwrap_or(Ok(())),
@@ -53,7 +54,7 @@ pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Find
     }
 }
 
-/// Whether the metadata know it then.
+/// Reports the log ends of `keys`, and returns whether that succeeded.
 async fn tell(
     metadata: &MetadataHandle,
     registry: &Registry,
@@ -63,7 +64,7 @@ async fn tell(
     let Some(own) = image.broker(metadata.own()) else {
         return true;
     };
-    // Whoever led before writes nothing more here then.
+    // Once the image is reconciled, no former leader writes to these logs.
     metadata.carried_out().await;
     let mut ends = Vec::with_capacity(keys.len());
     for &key in keys {

@@ -1,4 +1,5 @@
-//! This broker's part in the quorum of several: brings it messages, commands and time, and carries out what it says.
+//! Drives this broker's quorum state machine: feeds it messages, commands and time, and executes
+//! its outputs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,22 +16,21 @@ use super::underway::{Forwarded, Underway};
 use crate::clock::Clock;
 use crate::session::Session;
 
-/// What connects a member with the others.
+/// The channels and clock of a quorum member.
 #[derive(Clone)]
 pub(crate) struct MemberParts {
-    /// Takes what is for other brokers.
+    /// Queue of messages for other brokers.
     pub(crate) post: mpsc::UnboundedSender<Parcel>,
-    /// The clocks.
     pub(crate) clock: Clock,
-    /// Told until when the quorum has heard this broker.
+    /// Extended whenever the quorum acknowledges this broker.
     pub(crate) session: Session,
-    /// Told how the quorum stands.
+    /// Publishes the quorum's status.
     pub(crate) status: watch::Sender<Status>,
 }
 
-/// Something for another broker.
+/// An outgoing message for another broker.
 pub(crate) enum Parcel {
-    /// What the quorum says.
+    /// A Raft message.
     Message { to: BrokerId, message: Message },
     /// A command for the quorum's leader.
     Command {
@@ -40,18 +40,18 @@ pub(crate) enum Parcel {
     },
 }
 
-/// What comes to a member beside this broker's own commands.
+/// An input to a quorum member other than this broker's own commands.
 pub(super) enum FromOthers {
-    /// Another broker of the quorum says something.
+    /// A message from another broker of the quorum.
     Input(Input),
-    /// Another broker's command is to be put into the log.
+    /// Another broker's command to append to the log.
     Place {
         command: EncodedCommand,
         reply: oneshot::Sender<Option<Position>>,
     },
-    /// This broker is about to stop. The reply says whether it leads and has a successor.
+    /// This broker is shutting down. The reply says whether it leads and has a successor.
     Resign { reply: oneshot::Sender<bool> },
-    /// What became of a command that was forwarded.
+    /// The outcome of forwarding a command.
     Forwarded {
         ticket: Ticket,
         forwarded: Forwarded,
@@ -62,10 +62,10 @@ pub(super) struct Member {
     quorum: Quorum,
     parts: MemberParts,
     underway: Underway,
-    /// Those who have sent a command, by tickets that count down from the last one.
+    /// Reply channels for other brokers' commands. Their tickets count down from `u64::MAX`.
     placing: BTreeMap<Ticket, oneshot::Sender<Option<Position>>>,
     inputs: Vec<Input>,
-    /// The last known leader and the time of that knowledge, until its loss is logged.
+    /// The last known leader and when it was seen, until its loss is logged.
     last_leader: Option<(BrokerId, u64)>,
 }
 
@@ -85,7 +85,7 @@ impl Member {
         self.quorum.image()
     }
 
-    /// Takes a command of this broker.
+    /// Queues a command of this broker.
     pub(super) fn propose(&mut self, command: &Command, reply: Reply) {
         match EncodedCommand::of(command, self.quorum.image()) {
             Ok(command) => self.underway.add(self.now_ms(), command, reply),
@@ -142,7 +142,7 @@ impl Member {
         }
     }
 
-    /// Lets the quorum take a turn with all that has come.
+    /// Steps the quorum with all queued inputs.
     pub(super) fn turn(&mut self) -> Result<(), MetadataError> {
         let context = self.context();
         let mut inputs = std::mem::take(&mut self.inputs);
@@ -173,7 +173,8 @@ impl Member {
         Ok(())
     }
 
-    /// Answers this broker's own commands. Whoever has heard that a topic is there must find it.
+    /// Replies to this broker's own commands. Call it after publishing the image, so that a caller
+    /// finds the topic it has created.
     pub(super) fn answer(&mut self) {
         self.underway.answer();
     }

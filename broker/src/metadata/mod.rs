@@ -1,6 +1,6 @@
-//! The cluster's metadata in this process: one thread owns the backend and decides the order of
-//! commands, alone or with other brokers; a second one opens and closes partitions as the newest image
-//! says; everybody else reads images and proposes.
+//! The cluster's metadata in this process. One thread owns the backend and orders commands, locally
+//! or through the quorum. A second thread opens and closes partitions to match the newest image.
+//! All other code reads images and proposes commands.
 
 mod changes;
 mod driver;
@@ -49,36 +49,36 @@ use crate::storage::Storage;
 #[derive(Clone)]
 pub struct MetadataHandle {
     image: Arc<ArcSwap<Image>>,
-    /// The revision of the last change of topics, leaders or brokers that was carried out.
+    /// Revision of the last reconciled change of topics, leaders or brokers.
     topology: watch::Receiver<u64>,
-    /// The revision that was carried out.
+    /// The last reconciled revision.
     carried_out: watch::Receiver<u64>,
     proposals: mpsc::UnboundedSender<Proposal>,
     quorum: watch::Receiver<Status>,
     own: BrokerId,
     failure: Arc<Failure>,
     logged_addresses: Arc<BTreeSet<String>>,
-    /// Ids of this broker's block that are not handed out yet.
+    /// The unused producer ids of this broker's current block.
     producer_ids: Arc<Mutex<Range<i64>>>,
 }
 
-/// What this broker may take for granted by the metadata that it has.
+/// The guarantees that this broker's copy of the metadata provides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leadership {
-    /// By the monotonic clock: the image here has all that the quorum had committed at this time, and the quorum had this
-    /// process for the broker that it is. [`u64::MAX`] in a cluster of one, whose metadata nobody else changes.
+    /// Monotonic time at which the local image contained everything that the quorum had committed,
+    /// and the quorum recognised this process as this broker. [`u64::MAX`] in a single-broker
+    /// cluster, whose metadata no other broker changes.
     pub confirmed_ms: u64,
     /// Whether this broker leads the quorum.
     pub is_quorum_leader: bool,
 }
 
-/// What became of a command.
+/// The result of a command.
 type Decision = Result<Applied, BrokerError>;
 
-/// The way back of a decision.
 type Reply = oneshot::Sender<Decision>;
 
-/// What the backend's thread is told.
+/// A message to the backend's thread.
 enum Proposal {
     Command { command: Box<Command>, reply: Reply },
     FromOthers(FromOthers),
@@ -86,31 +86,31 @@ enum Proposal {
     Stop { done: oneshot::Sender<()> },
 }
 
-/// Whose metadata it is.
+/// The backend that orders commands at startup.
 pub(crate) enum Decider {
-    /// This broker's, which is alone.
+    /// A local backend, for a single broker.
     Alone(LocalBackend),
-    /// That of several brokers.
+    /// The quorum of several brokers.
     Quorum(Box<Quorum>),
 }
 
-/// The way of a broker to others, and back.
+/// Everything that a broker needs to join or found a quorum.
 pub(crate) struct Membership {
-    /// How the broker has registered.
+    /// This broker's registration.
     pub(crate) registration: RegisterBroker,
     pub(crate) start_transport: StartTransport,
-    /// The data directory.
     pub(crate) disk: Arc<dyn Disk>,
 }
 
-/// Metadata that is decided on, and that nobody carries out yet.
+/// A running metadata backend whose reconciler has not started yet.
 pub(crate) struct Undone {
     failure: Arc<Failure>,
     link: reconcile::Link,
 }
 
 impl Undone {
-    /// Has every newer image carried out from now on. The reconciler has done so with the present one.
+    /// Starts the thread that reconciles every newer image. `reconciler` has already reconciled the
+    /// current one.
     pub(crate) fn begin(
         self,
         reconciler: Reconciler,
@@ -131,7 +131,7 @@ impl Undone {
     }
 }
 
-/// Hands a command to the backend's thread; the outcome comes by what is returned.
+/// Sends a command to the backend's thread, and returns the receiver for its result.
 fn send(
     proposals: &mpsc::UnboundedSender<Proposal>,
     command: Command,
@@ -143,7 +143,7 @@ fn send(
 }
 
 impl MetadataHandle {
-    /// Starts the thread that decides.
+    /// Starts the backend's thread.
     pub(crate) fn start(
         decider: Decider,
         membership: Option<Membership>,
@@ -230,17 +230,16 @@ impl MetadataHandle {
         Ok((handle, Undone { failure, link }))
     }
 
-    /// How the quorum stands. A broker that is alone leads it.
+    /// Returns the quorum's status. A single broker is its own leader.
     pub fn quorum(&self) -> Status {
         self.quorum.borrow().clone()
     }
 
-    /// The id of this broker.
     pub(crate) fn own(&self) -> BrokerId {
         self.own
     }
 
-    /// Takes what another broker of the quorum says.
+    /// Delivers a quorum message from another broker.
     pub(crate) fn deliver(&self, from: BrokerId, message: Bytes) -> Result<(), WireError> {
         let message = Message::decode(message)?;
         let input = FromOthers::Input(Input::Message { from, message });
@@ -248,13 +247,15 @@ impl MetadataHandle {
         Ok(())
     }
 
-    /// Reports that another cluster's quorum has addressed this broker by its id. A cluster of one stops then.
+    /// Reports that another cluster's quorum has addressed this broker by its id. A single-broker
+    /// cluster then stops.
     pub(crate) fn claimed_by(&self, cluster: ClusterId) {
         let (by, broker) = (cluster, self.own);
         drop(self.proposals.send(Proposal::Claimed { by, broker }));
     }
 
-    /// Puts another broker's command into the log; `None` if this one does not lead the quorum.
+    /// Appends another broker's command to the log. Returns `None` if this broker does not lead the
+    /// quorum.
     pub(crate) async fn place(&self, command: EncodedCommand) -> Option<Position> {
         let (reply, placed) = oneshot::channel();
         let place = FromOthers::Place { command, reply };
@@ -262,12 +263,13 @@ impl MetadataHandle {
         placed.await.ok().flatten()
     }
 
-    /// The metadata as of now.
+    /// Returns the current metadata image.
     pub fn image(&self) -> Arc<Image> {
         self.image.load_full()
     }
 
-    /// How new the image is that [`MetadataHandle::image`] gives from now on. Ask first, then take the image.
+    /// Returns how fresh the images from [`MetadataHandle::image`] are from now on. Call this
+    /// before loading the image.
     pub fn leadership(&self) -> Leadership {
         let status = self.quorum.borrow();
         Leadership {
@@ -276,17 +278,18 @@ impl MetadataHandle {
         }
     }
 
-    /// Rises with every change of topics, leaders and brokers.
+    /// Returns a revision that increases with every change of topics, leaders or brokers.
     pub fn topology(&self) -> u64 {
         *self.topology.borrow()
     }
 
-    /// Tells of every change of topics, leaders and brokers.
+    /// Subscribes to changes of topics, leaders and brokers.
     pub fn watch_topology(&self) -> watch::Receiver<u64> {
         self.topology.clone()
     }
 
-    /// Whether this broker is one of the partition's replicas. A removed replica stays open for a while, and is stale.
+    /// Whether this broker is one of the partition's replicas. A removed replica stays open for a
+    /// while, but is stale.
     pub fn holds(&self, key: PartitionKey) -> bool {
         let (image, own) = (self.image(), self.own);
         image
@@ -294,14 +297,14 @@ impl MetadataHandle {
             .is_some_and(|it| it.replicas.contains(&own))
     }
 
-    /// What to say of this broker if the cluster goes on without it for good.
+    /// Returns a message if this broker has been permanently removed from the cluster.
     pub fn retired(&self) -> Option<String> {
         let own = self.own;
         let is_retired = self.image().broker(own).is_none();
         is_retired.then(|| format!("broker {own} was decommissioned"))
     }
 
-    /// Proposes a command. It is durable, and in the image, when this returns.
+    /// Proposes a command. On success it is durable and in the image.
     pub async fn propose<C: Answered>(&self, command: C) -> Result<C::Answer, BrokerError> {
         let answer = send(&self.proposals, command.into()).await;
         let applied = answer.unwrap_or_else(|_| {
@@ -311,7 +314,8 @@ impl MetadataHandle {
         Ok(C::answer(applied))
     }
 
-    /// The same for a command that does no harm if it is applied twice. A client may then retry after an unknown outcome.
+    /// Like `propose`, for an idempotent command. An unknown outcome is reported as a retryable
+    /// error.
     pub async fn propose_repeatable<C: Answered>(
         &self,
         command: C,
@@ -331,19 +335,20 @@ impl MetadataHandle {
         Ok(())
     }
 
-    /// Waits until the image has every change that was committed before this call. Without a quorum it stays as it is.
+    /// Waits until the image has every change committed before this call. Without a quorum, the
+    /// image stays as it is.
     pub async fn catch_up(&self) {
         let image = self.image();
         if image.brokers().count() < 2 || self.quorum.borrow().leader.is_none() {
             return;
         }
-        // Changes nothing, and is applied after all earlier commands.
+        // A no-op barrier that is applied after all earlier commands.
         let level = image.feature_level();
         let barrier = self.propose(Command::RaiseFeatureLevel { level });
         drop(tokio::time::timeout(CATCH_UP_TIMEOUT, barrier).await);
     }
 
-    /// Waits until partitions are open and closed as the present image says.
+    /// Waits until the partitions have been opened and closed to match the current image.
     pub async fn carried_out(&self) {
         let revision = self.image().revision().0;
         let mut carried_out = self.carried_out.clone();
@@ -351,7 +356,7 @@ impl MetadataHandle {
         drop(carried_out.wait_for(|done| *done >= revision).await);
     }
 
-    /// An id that nobody else will ever have.
+    /// Allocates a producer id that is unique in the cluster.
     pub async fn allocate_producer_id(&self) -> Result<ProducerId, BrokerError> {
         let mut ids = self.producer_ids.lock().await;
         if ids.is_empty() {
@@ -364,7 +369,7 @@ impl MetadataHandle {
         Ok(ProducerId(ids.next().expect("a block is never empty")))
     }
 
-    /// The next epoch of a named producer.
+    /// Returns the id and next epoch of a named producer.
     pub async fn init_named_producer(
         &self,
         name: ProducerName,
@@ -387,18 +392,18 @@ impl MetadataHandle {
         }
     }
 
-    /// The internal addresses in the metadata log as it was at the start.
+    /// Returns the internal addresses that the metadata log contained at startup.
     pub(crate) fn logged_addresses(&self) -> &BTreeSet<String> {
         &self.logged_addresses
     }
 
-    /// Ends both threads; what was proposed before is done.
+    /// Stops both threads after all earlier proposals are processed.
     pub async fn stop(&self) {
         let (done, stopped) = oneshot::channel();
         drop(self.proposals.send(Proposal::Stop { done }));
         drop(stopped.await);
         let mut carried_out = self.carried_out.clone();
-        // The reconciler ends when there is no more news.
+        // The reconciler exits once its notification channel is closed.
         while carried_out.changed().await.is_ok() {}
     }
 }

@@ -1,5 +1,6 @@
-//! The thread that makes this broker's partitions what the newest image says: opens, closes and configures them, tells
-//! them to lead or to follow, and removes the files of those that are gone. The metadata never waits for it.
+//! The thread that reconciles this broker's partitions with the newest image: it opens, closes and
+//! configures them, assigns their roles, and removes the files of deleted ones. The metadata thread
+//! never waits for it.
 
 mod disposal;
 mod repair;
@@ -27,25 +28,23 @@ use crate::metrics::Metrics;
 use crate::partition::message::{Message, Open, Tiered};
 use crate::partition::registry::Registry;
 
-/// Makes partitions what the metadata says.
+/// Reconciles the local partitions with the metadata.
 pub struct Reconciler {
-    /// This broker.
     pub own: BrokerId,
-    /// Settings of topics that do not say.
+    /// Defaults for the settings that a topic does not override.
     pub defaults: EffectiveConfig,
-    /// For class `replicated`, in milliseconds.
+    /// Background sync interval for durability `replicated`.
     pub background_sync_ms: u64,
-    /// Whether there is a tier, and if so whether it is on the disk of the data directory.
+    /// `None` without a tier; otherwise whether the tier shares the data directory's disk.
     pub tier: Option<bool>,
     /// Partitions of this broker.
     pub registry: Arc<Registry>,
-    /// What was deleted and still has files.
+    /// Deleted topics and replicas whose files still exist.
     pub trash: Trash,
-    /// Told of what recovery finds.
+    /// Receives the findings of log recovery.
     pub findings: Findings,
-    /// Counters.
     pub metrics: Metrics,
-    /// What was carried out.
+    /// The last reconciled image.
     pub image: Arc<Image>,
     /// Replicas whose logs could not be opened.
     pub unopened: HashSet<PartitionKey>,
@@ -53,16 +52,16 @@ pub struct Reconciler {
     pub removed: HashSet<PartitionKey>,
 }
 
-/// What connects the reconciler with the metadata.
+/// The channels between the reconciler and the metadata thread.
 pub(super) struct Link {
     pub(super) image: Arc<ArcSwap<Image>>,
-    /// There is another image.
+    /// Signals a new image.
     pub(super) news: mpsc::Receiver<()>,
-    /// The metadata may end before the reconciler does.
+    /// Weak, because the metadata thread may exit before the reconciler.
     pub(super) proposals: WeakUnboundedSender<Proposal>,
-    /// Told the revision of each change of topics, leaders or brokers that was carried out.
+    /// Publishes the revision of each reconciled change of topics, leaders or brokers.
     pub(super) topology: watch::Sender<u64>,
-    /// Told the revision that was carried out.
+    /// Publishes the last reconciled revision.
     pub(super) carried_out: watch::Sender<u64>,
 }
 
@@ -74,7 +73,7 @@ struct Opening {
 }
 
 impl Reconciler {
-    /// Carries out each newest image until there is no more news, and removes files in between.
+    /// Reconciles each newest image until the channel is closed, and removes files in between.
     pub(super) fn run(mut self, link: &Link) {
         let mut has_trash = true;
         let (mut repair_due, mut reported) = (Instant::now(), None);
@@ -96,7 +95,7 @@ impl Reconciler {
                 }
                 Err(mpsc::RecvTimeoutError::Disconnected) => return,
             }
-            // One look is enough for all that has come.
+            // One pass covers all pending notifications.
             link.news.try_iter().for_each(drop);
             let image = link.image.load_full();
             let revision = image.revision().0;
@@ -110,15 +109,17 @@ impl Reconciler {
         }
     }
 
-    /// Makes partitions what an image says. `clean`: the broker was stopped cleanly, and nothing has to be recovered.
+    /// Reconciles the partitions with an image. `clean` means that the broker shut down cleanly, so
+    /// no recovery is needed.
     pub(crate) fn carry_out(&mut self, image: Arc<Image>, clean: bool) -> Changes {
         let changes = Changes::between(&self.image, &image, self.own);
         self.image = image;
-        // Ahead of the roles: how many replicas have to be in sync is a setting.
+        // Before the roles, because the minimum ISR is a setting.
         for topic in &changes.configured {
             self.configure(*topic);
         }
-        // Ahead of them too: a new leader goes on behind what the tier holds, which also need not stay on the disk.
+        // Also before the roles: a new leader continues after the tier's end, and tiered records
+        // need not stay on the disk.
         changes.tiered.iter().for_each(|key| self.send_tiered(*key));
         changes.roles.iter().for_each(|key| self.send_role(*key));
         self.update_removed(&changes.taken_away);
@@ -155,13 +156,13 @@ impl Reconciler {
         }
     }
 
-    /// Opens partitions on all shards at once.
+    /// Opens partitions on all shards concurrently.
     fn open(&mut self, keys: &[PartitionKey], clean: bool) {
         let opening: Vec<_> = keys
             .iter()
             .filter_map(|key| self.start_open(*key, clean))
             .collect();
-        // The last first: whoever waits for each in turn is woken for each.
+        // Wait for the last one first. Waiting in order would wake this thread once per partition.
         let opened: Vec<_> = opening
             .into_iter()
             .rev()
@@ -203,7 +204,7 @@ impl Reconciler {
         let head = partition.tier?;
         Some(Tiered {
             start: head.start,
-            // Without the tier the copies on the disk are all that can be read: none may go.
+            // Without a tier only the local copies are readable, so none may be dropped.
             end: match self.tier {
                 Some(_) => head.end,
                 None => Offset::ZERO,
@@ -226,16 +227,16 @@ impl Reconciler {
         }
     }
 
-    /// Closes the partitions, then takes their directory away from where logs are opened. The
-    /// files go by and by.
+    /// Closes a topic's partitions, then moves its directory to the trash. The files are unlinked
+    /// gradually.
     fn delete(&mut self, topic: TopicId, partitions: u32) {
         self.close((0..partitions).map(|index| topic.partition(PartitionIdx(index))));
         if let Err(error) = self.trash.delete(topic.0) {
-            tracing::error!(%topic, %error, "the files of a deleted topic stay until the next start");
+            tracing::error!(%topic, %error, "cannot remove the files of a deleted topic; they remain until the next start");
         }
     }
 
-    /// Closes those of the partitions that are here, and waits until nothing holds their files.
+    /// Closes the local ones among these partitions, and waits until their files are released.
     fn close(&mut self, keys: impl Iterator<Item = PartitionKey>) {
         let here = keys.filter(|&key| {
             if self.unopened.remove(&key) {
@@ -257,12 +258,13 @@ impl Reconciler {
         }
     }
 
-    /// Unlinks a few files of deleted topics; whether more is to be done.
+    /// Unlinks a few files of deleted topics. Returns whether more remain.
     fn empty_trash(&mut self, link: &Link) -> bool {
         let step = match self.trash.step(TRASH_FILES_PER_STEP) {
             Ok(step) => step,
             Err(error) => {
-                tracing::error!(%error, "files of a deleted topic stay until the next start");
+                tracing::error!(%error, "cannot remove the files of a deleted topic; they remain until the next \
+                     start");
                 return false;
             }
         };
@@ -314,12 +316,12 @@ impl Reconciler {
             format!("the partition's log could not be opened: {error}"),
         );
         self.findings.add(match error.is_full() {
-            true => offline.with_remedy("make room on the disk, then restart the broker"),
+            true => offline.with_remedy("free space on the disk, then restart the broker"),
             false => offline,
         });
     }
 
-    /// What recovery found.
+    /// Raises findings for a recovery report.
     fn report(&self, topic: &str, partition: u32, report: &RecoveryReport) {
         let find =
             |reason, message: String| Finding::new(reason, format!("{topic}/{partition}"), message);
@@ -328,7 +330,7 @@ impl Reconciler {
         }
         if let Some(cut) = report.cut.as_ref().filter(|cut| cut.nonzero_bytes > 0) {
             let cut = format!(
-                "{} bytes after offset {} were not a whole batch and were cut",
+                "{} bytes after offset {} were not a complete batch and were truncated",
                 cut.bytes, cut.offset
             );
             self.findings.add(match report.mark_lost {
@@ -350,7 +352,7 @@ impl Reconciler {
         }
         if report.start_lost {
             let message =
-                "the recorded log start could not be read; deleted records may show again";
+                "the recorded log start could not be read; deleted records may reappear";
             self.findings
                 .add(find(FindingReason::LogStartLost, message.to_owned()));
         }
@@ -360,7 +362,7 @@ impl Reconciler {
                 .add(find(FindingReason::EpochsRebuilt, message.to_owned()));
         }
         if report.mark_lost {
-            let message = "both sync marks were damaged; the whole log counts as synced";
+            let message = "both sync marks were damaged; the whole log is treated as synced";
             self.findings
                 .add(find(FindingReason::SyncMarkLost, message.to_owned()));
         }

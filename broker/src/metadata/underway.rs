@@ -1,4 +1,4 @@
-//! Commands of this broker on their way into the quorum's log, and back as decisions.
+//! Tracks this broker's commands from proposal to decision.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,25 +11,26 @@ use super::{Decision, Reply};
 use crate::error::BrokerError;
 use crate::limits::{QUORUM_DECISIONS_KEPT, QUORUM_WAIT};
 
-/// What became of a command that another broker was to put into the log.
+/// The outcome of forwarding a command to the quorum's leader.
 #[derive(Debug)]
 pub(crate) enum Forwarded {
-    /// It stands there.
+    /// The command was appended at this position.
     Placed(Position),
-    /// It does not, and never will.
+    /// The command was not appended, and never will be.
     NotPlaced,
-    /// Nobody knows.
+    /// The command may or may not have been appended.
     Unknown,
 }
 
-/// Commands that wait for a decision.
+/// Commands that await a decision.
 #[derive(Default)]
 pub(super) struct Underway {
     next: u64,
     commands: BTreeMap<Ticket, Waiting>,
-    /// Answers that wait for others to see what was decided.
+    /// Replies held back until the resulting image is published.
     answers: Vec<(Reply, Decision)>,
-    /// The last decisions: one may be made here before this broker hears which is its own.
+    /// Recent decisions. An entry can be applied here before this broker learns that it is its own
+    /// command.
     decided: VecDeque<(Position, Result<Applied, Refused>)>,
 }
 
@@ -42,9 +43,9 @@ struct Waiting {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// No log has it.
+    /// Not in any log.
     Idle,
-    /// This quorum's turn, or another broker, is asked.
+    /// Proposed to the local quorum state machine, or forwarded to another broker.
     Asked,
     Placed(Position),
 }
@@ -61,8 +62,8 @@ impl Underway {
         self.commands.insert(Ticket(self.next), waiting);
     }
 
-    /// What the quorum is to be asked next. A command whose caller has gone is dropped while no log has it: the
-    /// registration of a dead process would displace its successor.
+    /// Returns the commands to propose next. A command whose caller is gone is dropped unless it
+    /// may be in a log: a dead process's registration would displace its successor.
     pub(super) fn proposals(&mut self) -> Vec<Input> {
         self.commands
             .retain(|_, waiting| waiting.state != State::Idle || !waiting.reply.is_closed());
@@ -80,7 +81,8 @@ impl Underway {
         .collect()
     }
 
-    /// This broker does not lead. Returns the command if it has to go to the one that does; else it waits.
+    /// Handles a proposal that failed because this broker does not lead. Returns the command to
+    /// forward if the leader is known; otherwise it is proposed again later.
     pub(super) fn not_leader(
         &mut self,
         ticket: Ticket,
@@ -115,7 +117,8 @@ impl Underway {
         }
     }
 
-    /// An entry is committed: what an earlier leadership had put there or behind is lost, and is proposed again.
+    /// Handles a committed entry. Commands that an earlier term appended at or after this index are
+    /// lost, and are proposed again.
     pub(super) fn decided(&mut self, at: Position, result: Option<Result<Applied, Refused>>) {
         let mut own = None;
         for (&ticket, waiting) in &mut self.commands {
@@ -135,7 +138,8 @@ impl Underway {
         self.decided.push_front((at, result));
     }
 
-    /// Gives up what took too long, and what was decided while this broker took over a whole image.
+    /// Fails commands that timed out, and those whose decision was skipped when this broker
+    /// installed a whole image.
     pub(super) fn expire(&mut self, now_ms: u64, applied: u64) {
         let is_over = |waiting: &Waiting| match waiting.state {
             State::Placed(at) if at.index <= applied => true,
@@ -159,7 +163,7 @@ impl Underway {
         }
     }
 
-    /// Says what was decided, once the image in which it is can be seen.
+    /// Sends the held replies. Call it once the resulting image is published.
     pub(super) fn answer(&mut self) {
         for (reply, decision) in self.answers.drain(..) {
             drop(reply.send(decision));
@@ -191,7 +195,7 @@ mod tests {
     fn ticket(underway: &mut Underway) -> Ticket {
         match underway.proposals().pop() {
             Some(Input::Propose { ticket, .. }) => ticket,
-            other => panic!("it is {other:?}"),
+            other => panic!("expected a proposal, got {other:?}"),
         }
     }
 

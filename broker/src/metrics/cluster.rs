@@ -1,4 +1,4 @@
-//! The state of the whole cluster, from this broker's copy of the metadata.
+//! Cluster-wide metrics, from this broker's copy of the metadata.
 
 use headwater_core::metadata::Image;
 use headwater_core::quorum::Status;
@@ -22,29 +22,31 @@ pub struct ClusterMetrics {
 impl ClusterMetrics {
     pub(super) fn register(ours: &mut Names<'_>) -> ClusterMetrics {
         ClusterMetrics {
-            brokers: ours.add("brokers", "Brokers of the cluster"),
+            brokers: ours.add("brokers", "Brokers in the cluster"),
             brokers_fenced: ours.add(
                 "brokers_fenced",
-                "Brokers of the cluster that the quorum considers down",
+                "Brokers in the cluster that the quorum considers down",
             ),
             without_leader: ours.add(
                 "partitions_without_leader",
-                "Partitions of the cluster that have no leader",
+                "Partitions in the cluster that have no leader",
             ),
             under_replicated: ours.add(
                 "partitions_under_replicated",
-                "Partitions of the cluster with a leader and fewer in-sync replicas than the replication factor",
+                "Partitions in the cluster with a leader and fewer in-sync replicas than the \
+                 replication factor",
             ),
             below_min_in_sync: ours.add(
                 "partitions_below_min_in_sync",
-                "Partitions of the cluster with a leader and fewer in-sync replicas than the topic's minimum",
+                "Partitions in the cluster with a leader and fewer in-sync replicas than the \
+                 topic's minimum",
             ),
             quorum_has_leader: ours.add(
                 "quorum_has_leader",
-                "1 while this broker knows a leader of the quorum",
+                "1 while this broker knows the leader of the metadata quorum",
             ),
-            quorum_voters: ours.add("quorum_voters", "Brokers that vote in the quorum"),
-            quorum_term: ours.add("quorum_term", "Term of the quorum; each election raises it"),
+            quorum_voters: ours.add("quorum_voters", "Voters in the metadata quorum"),
+            quorum_term: ours.add("quorum_term", "Raft term of the metadata quorum; each election increases it"),
         }
     }
 

@@ -1,4 +1,4 @@
-//! The broker's health findings, counted.
+//! Metrics that count the broker's health findings.
 
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;

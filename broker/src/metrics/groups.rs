@@ -1,4 +1,4 @@
-//! How far consumer groups are behind.
+//! Metrics of consumer group lag.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,27 +11,25 @@ use prometheus_client::metrics::gauge::Gauge;
 
 use super::Names;
 
-/// A topic that a group reads.
+/// The labels of a group and one of its topics.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, EncodeLabelSet)]
 pub struct GroupTopic {
-    /// The group's namespace.
     pub namespace: String,
-    /// The group.
     pub group: String,
     /// `namespace/name`.
     pub topic: String,
 }
 
-/// How far a group is behind in a topic.
+/// A group's lag in one topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GroupLag {
-    /// Records that wait, over all partitions.
+    /// Unconsumed records, over all partitions.
     pub records: u64,
-    /// How long the one that has waited longest has, in milliseconds.
+    /// Age of the oldest unconsumed record.
     pub ms: u64,
 }
 
-/// Groups as they were at the last look.
+/// Group metrics as of the last sample.
 #[derive(Clone, Debug)]
 pub struct GroupMetrics {
     groups: Gauge,
@@ -46,18 +44,19 @@ impl GroupMetrics {
             groups: ours.add("groups", "Consumer groups that this broker coordinates"),
             lag_records: ours.add(
                 "group_lag_records",
-                "Records that wait for a consumer group, over all partitions of a topic",
+                "Records that a consumer group has not yet committed, over all partitions of a \
+                 topic",
             ),
             lag_seconds: ours.add_seconds(
                 "group_lag",
-                "How long the oldest record that waits for a consumer group has waited",
+                "Age of the oldest record in a topic that a consumer group has not yet committed",
                 Family::default(),
             ),
             shown: Arc::default(),
         }
     }
 
-    /// Shows these, and no others any more.
+    /// Replaces all series with these.
     pub fn show(&self, groups: usize, lags: BTreeMap<GroupTopic, GroupLag>) {
         self.groups.set(groups as i64);
         for (topic, lag) in &lags {

@@ -1,4 +1,4 @@
-//! Numbers of the process, read from `/proc/self` at each scrape.
+//! Process metrics, read from `/proc/self` at each scrape.
 
 use std::fmt;
 use std::fs;
@@ -9,7 +9,7 @@ use prometheus_client::metrics::counter::ConstCounter;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Unit;
 
-/// CPU time, resident memory and open files. What cannot be read is left out.
+/// Collects CPU time, resident memory and open files. Values that cannot be read are omitted.
 #[derive(Debug)]
 pub(super) struct ProcessCollector;
 
@@ -17,13 +17,13 @@ impl Collector for ProcessCollector {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
         if let Some(seconds) = cpu_seconds() {
             let metric = ConstCounter::new(seconds);
-            let (name, help) = ("process_cpu", "CPU time, user and system");
+            let (name, help) = ("process_cpu", "User and system CPU time of the broker process");
             let unit = Some(&Unit::Seconds);
             metric.encode(encoder.encode_descriptor(name, help, unit, metric.metric_type())?)?;
         }
         if let Some(bytes) = resident_bytes() {
             let metric = ConstGauge::new(bytes);
-            let (name, help) = ("process_resident_memory", "Resident memory");
+            let (name, help) = ("process_resident_memory", "Resident memory of the broker process");
             let unit = Some(&Unit::Bytes);
             metric.encode(encoder.encode_descriptor(name, help, unit, metric.metric_type())?)?;
         }
@@ -38,8 +38,8 @@ impl Collector for ProcessCollector {
 
 fn cpu_seconds() -> Option<f64> {
     let stat = fs::read_to_string("/proc/self/stat").ok()?;
-    // Fields are counted behind the program's name, which may hold spaces and brackets: the first
-    // is the state, utime and stime are numbers 11 and 12 from there.
+    // Count fields after the program name, which may contain spaces and parentheses. The state is
+    // field 0 from there; utime and stime are 11 and 12.
     let (_, rest) = stat.rsplit_once(')')?;
     let mut fields = rest.split_whitespace().skip(11);
     let ticks = fields.next()?.parse::<u64>().ok()? + fields.next()?.parse::<u64>().ok()?;

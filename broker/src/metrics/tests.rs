@@ -9,7 +9,7 @@ use prometheus_client::registry::Registry;
 
 use super::Metrics;
 
-/// Reads the text format: every sample by name and labels. Panics on a line that is neither a
+/// Parses the text format into samples by name and labels. Panics on a line that is neither a
 /// comment nor a sample, and on a sample whose metric has no help.
 fn samples(text: &str) -> BTreeMap<String, f64> {
     let body = text.strip_suffix("# EOF\n").expect("the text has an end");

@@ -1,4 +1,4 @@
-//! Accepting connections.
+//! Accepts connections.
 
 use std::io;
 use std::pin::Pin;
@@ -14,10 +14,11 @@ use tokio::time::{Sleep, sleep};
 
 use super::connection::{Connection, Cutoff, Open};
 
-/// How long a listener that cannot accept waits. What is missing, descriptors mostly, is still missing a moment later.
+/// Backoff after a failed accept. The missing resource, usually file descriptors, is unlikely to be
+/// back immediately.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How many connections there may be at once, over all listeners that share these places.
+/// A limit on concurrent connections, shared by one or more listeners.
 #[derive(Clone)]
 pub(crate) struct Places {
     free: Arc<Semaphore>,
@@ -40,7 +41,7 @@ impl Places {
     }
 }
 
-/// Accepts connections while there are places; the one too many is closed at once.
+/// Accepts connections up to the limit, and immediately closes any beyond it.
 pub(crate) struct Incoming {
     listener: TcpListener,
     places: Places,
@@ -70,7 +71,7 @@ impl futures::Stream for Incoming {
                 Ok((stream, _)) => stream,
                 Err(error) if is_of_client(&error) => continue,
                 Err(error) => {
-                    tracing::error!(%error, "no connection can be accepted; trying again in a second");
+                    tracing::error!(%error, "cannot accept connections; retrying in a second");
                     self.pause = Some(Box::pin(sleep(PAUSE)));
                     continue;
                 }
@@ -89,7 +90,7 @@ impl futures::Stream for Incoming {
     }
 }
 
-/// Whether the client has gone before it was accepted.
+/// Whether the client disconnected before it was accepted.
 fn is_of_client(error: &io::Error) -> bool {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
     matches!(
@@ -112,7 +113,7 @@ mod tests {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let socket: OwnedFd = listener.try_clone().unwrap().into();
-        // From now on each accept fails at once.
+        // From now on every accept fails immediately.
         TcpStream::from(socket).shutdown(Shutdown::Both).unwrap();
         let listener = TcpListener::from_std(listener).unwrap();
         let mut incoming = Incoming::new(

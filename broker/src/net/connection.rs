@@ -1,4 +1,4 @@
-//! A client's connection, which the broker can end.
+//! A client connection that the broker can close from another task.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::sync::OwnedSemaphorePermit;
 
-/// Ends the connection of a reader.
+/// A handle that closes a connection.
 #[derive(Clone, Default)]
 pub struct Cutoff(Arc<State>);
 
@@ -25,18 +25,18 @@ struct State {
 }
 
 impl Cutoff {
-    /// Ends the connection, and with it all that is kept for it.
+    /// Closes the connection, which frees everything held for it.
     pub fn cut(&self) {
         self.0.is_cut.store(true, Ordering::Release);
         self.0.connection.wake();
     }
 
-    /// Waits until the connection has to end.
+    /// Waits until the connection must close.
     pub(crate) async fn wait(&self) {
         std::future::poll_fn(|context| self.poll_cut(context)).await;
     }
 
-    /// Ready once the connection has to end; until then its task is woken for it.
+    /// Ready once the connection must close; until then, registers the task's waker.
     fn poll_cut(&self, context: &Context<'_>) -> Poll<()> {
         self.0.connection.register(context.waker());
         if self.0.is_cut.load(Ordering::Acquire) {
@@ -47,14 +47,14 @@ impl Cutoff {
     }
 }
 
-/// A client's connection, counted while it lives.
+/// A client connection, counted for as long as it is open.
 pub(crate) struct Connection {
     pub(super) stream: TcpStream,
     pub(crate) cutoff: Cutoff,
     pub(super) _open: Open,
 }
 
-/// A place among the connections.
+/// Holds one slot of the connection limit.
 pub(super) struct Open {
     open: Gauge,
     _place: OwnedSemaphorePermit,
@@ -77,22 +77,22 @@ impl Drop for Open {
 }
 
 impl Connection {
-    /// Where it comes from.
+    /// Returns the client's address.
     pub(crate) fn address(&self) -> Option<SocketAddr> {
         self.stream.peer_addr().ok()
     }
 
-    /// The address of this broker that the client has dialled.
+    /// Returns the local address that the client connected to.
     pub(crate) fn dialled(&self) -> io::Result<SocketAddr> {
         self.stream.local_addr()
     }
 
-    /// Both directions, for a protocol that looks after the cutoff itself.
+    /// Splits the stream, for a protocol that watches the close handle itself.
     pub(crate) fn split(&mut self) -> (ReadHalf<'_>, WriteHalf<'_>) {
         self.stream.split()
     }
 
-    /// What would wait fails once the connection has been cut off.
+    /// Turns a pending operation into an error once the connection was closed through its handle.
     fn unless_cut<T>(
         &self,
         context: &Context<'_>,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-/// Where a broker is reached, `host:port` by the name of the listener.
+/// A broker's addresses, `host:port` by listener name.
 pub type Listeners = BTreeMap<String, String>;
 
-/// The listener for brokers and the operator, among a broker's addresses.
+/// Name of the listener for brokers and the operator.
 pub const INTERNAL_LISTENER: &str = "internal";
-/// The listener for Kafka clients.
+/// Name of the listener for Kafka clients.
 pub const KAFKA_LISTENER: &str = "kafka";

@@ -10,15 +10,15 @@ use super::read::{Bounds, Position};
 use super::route::Route;
 use crate::error::BrokerError;
 
-/// How the partitions of one leader are read.
+/// Fetch parameters for the partitions of one leader.
 pub struct ReadTerms {
     /// Wait until there are this many bytes.
     pub bytes_min: usize,
-    /// Answer with at most this many, but at least one batch.
+    /// Maximum response size. At least one batch is always returned.
     pub bytes_max: usize,
-    /// Wait no longer than this.
+    /// Maximum time to wait.
     pub wait: Duration,
-    /// Open the batches.
+    /// Whether to decode the batches into records.
     pub records: bool,
 }
 
@@ -27,29 +27,28 @@ pub struct ReadTerms {
 pub struct FetchEntry<P = Route> {
     /// Which.
     pub partition: P,
-    /// From where.
     pub position: Position,
-    /// The reader's idea of the leadership.
+    /// The leader epoch known to the reader.
     pub leader_epoch: Option<LeaderEpoch>,
-    /// Bound for this partition.
+    /// Maximum bytes for this partition.
     pub bytes_max: usize,
 }
 
-/// What one partition gave.
+/// The fetch result of one partition.
 pub struct FetchedPartition {
-    /// The partition's offsets; of the last attempt, if any could be had.
+    /// The partition's offsets at the last read attempt, if available.
     pub bounds: Option<Bounds>,
-    /// Where to read next.
+    /// The offset to fetch next.
     pub next_offset: Offset,
     /// The data.
     pub result: Result<Payload, BrokerError>,
 }
 
-/// Data in the form that was asked for.
+/// Fetched data in the requested form.
 pub enum Payload {
     /// Whole batches.
     Batches(Bytes),
-    /// Opened, from the position asked for.
+    /// Decoded records, starting at the requested position.
     Records(Vec<StoredRecord>),
 }
 
@@ -62,7 +61,7 @@ impl FetchedPartition {
         }
     }
 
-    /// Of a partition whose offsets are not known either.
+    /// A failed result for a partition whose offsets are unknown.
     pub fn failed(error: BrokerError) -> FetchedPartition {
         FetchedPartition {
             bounds: None,
@@ -71,7 +70,7 @@ impl FetchedPartition {
         }
     }
 
-    /// The next answer begins here.
+    /// An empty result. The next fetch starts at `next_offset`.
     pub(crate) fn nothing(next_offset: Offset, bounds: Option<Bounds>) -> FetchedPartition {
         FetchedPartition {
             bounds,

@@ -1,4 +1,4 @@
-//! A cheap way to a partition: readers look at what it shows, writers use its shard's mailbox.
+//! A cheap handle to a partition. Readers use its published state, and writers its shard's mailbox.
 
 use std::sync::Arc;
 
@@ -16,15 +16,14 @@ use super::shown::{Published, Shown};
 
 /// A partition of this broker.
 pub struct PartitionHandle {
-    /// Which one.
     pub key: PartitionKey,
-    /// What readers see.
+    /// The state published to readers.
     pub shown: Arc<Shown>,
     mailbox: ShardMailbox,
 }
 
 impl PartitionHandle {
-    /// A handle that shows nothing until its shard has opened the partition.
+    /// Creates a handle that has no published state until its shard has opened the partition.
     pub fn new(key: PartitionKey, mailbox: ShardMailbox) -> Arc<PartitionHandle> {
         Arc::new(PartitionHandle {
             key,
@@ -33,18 +32,18 @@ impl PartitionHandle {
         })
     }
 
-    /// What the partition shows; `None` while it is not open.
+    /// Returns the published state, or `None` while the partition is not open.
     pub fn published(&self) -> Option<Arc<Published>> {
         self.shown.published()
     }
 
-    /// Hands a batch to the owner; the outcome comes by `reply`.
+    /// Sends a batch to the owning shard. The outcome arrives through `reply`.
     pub fn append(&self, append: Append, reply: ReplyTo) {
         let key = self.key;
         self.mailbox.send(Message::Append { key, append, reply });
     }
 
-    /// Moves the log start; `None` is the high watermark.
+    /// Advances the log start offset to `before`, or to the high watermark if it is `None`.
     pub async fn delete_records(&self, before: Option<Offset>) -> Result<Outcome, Refusal> {
         let (sender, answer) = oneshot::channel();
         let reply = ReplyTo::new(ReplyRoute::Call(sender), None);
@@ -54,12 +53,13 @@ impl PartitionHandle {
         answer.await.unwrap_or(Err(Refusal::OutcomeUnknown))
     }
 
-    /// What the tier needs to know of the log; `None` once the partition is closed.
+    /// Returns the tier's view of the log, or `None` once the partition is closed.
     pub async fn tier_view(&self) -> Option<TierView> {
         self.look(Replica::tier_view).await
     }
 
-    /// What belongs to a sealed segment beside its batches; `None` once the partition is closed.
+    /// Returns the state that accompanies a sealed segment's batches, or `None` once the partition
+    /// is closed.
     pub async fn segment_context(
         &self,
         base: Offset,
@@ -69,12 +69,12 @@ impl PartitionHandle {
             .await
     }
 
-    /// How far the log reaches; `None` once the partition is closed, or if it could not be opened.
+    /// Returns the log's end, or `None` if the partition is closed or could not be opened.
     pub async fn log_end(&self) -> Option<LogEnd> {
         self.look(|replica| LogEnd::of(replica.log())).await
     }
 
-    /// The producers that the log knows; `None` once the partition is closed.
+    /// Returns the producers known to the log, or `None` once the partition is closed.
     pub async fn active_producers(&self) -> Option<Vec<ActiveProducer>> {
         self.look(|replica| replica.log().active_producers()).await
     }
@@ -89,7 +89,7 @@ impl PartitionHandle {
         seen.await.ok()
     }
 
-    /// Retention over disk and tier moves the log start.
+    /// Advances the log start as decided by retention over both disk and tier.
     pub fn retain(&self, start: Offset) {
         self.mailbox
             .send(Message::To(self.key, Input::Retain { start }));
@@ -98,13 +98,13 @@ impl PartitionHandle {
 
 #[cfg(test)]
 impl PartitionHandle {
-    /// Appends a record of 10,000 bytes, and blocks until that has an outcome.
+    /// Appends a record of 10,000 bytes and blocks for the outcome.
     pub(crate) fn append_one(&self) -> Result<Outcome, Refusal> {
         let outcome = self.start_append(Acks::Leader, 10_000);
         outcome.blocking_recv().unwrap()
     }
 
-    /// Sends the append of a record of so many bytes.
+    /// Starts appending a record of `bytes` bytes.
     pub(crate) fn start_append(
         &self,
         acks: Acks,

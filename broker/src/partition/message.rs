@@ -1,4 +1,4 @@
-//! What a storage thread is told.
+//! Messages to a storage thread.
 
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -15,92 +15,83 @@ use super::reply::ReplyTo;
 use super::round::RoundDone;
 use super::shown::Shown;
 
-/// What a storage thread is told.
+/// A message to a shard.
 pub enum Message {
-    /// Open a partition, making it if it is not there.
+    /// Open a partition, creating it if necessary.
     Open(Box<Open>),
-    /// Forget a partition. Its requests are answered; its files stay.
+    /// Close a partition. Its pending requests are completed, and its files are kept.
     Close {
-        /// Which one.
         key: PartitionKey,
-        /// Told when nothing holds its files any more.
+        /// Signalled once its files are released.
         done: oneshot::Sender<()>,
     },
-    /// Append a batch. The shard chooses the ticket.
+    /// Append a batch. The shard assigns the ticket.
     Append {
-        /// Where.
         key: PartitionKey,
-        /// What.
         append: Append,
-        /// Where the outcome goes.
         reply: ReplyTo,
     },
-    /// Move the log start.
+    /// Advance the log start offset.
     DeleteRecords {
-        /// Where.
         key: PartitionKey,
         /// The new log start; `None` is the high watermark.
         before: Option<Offset>,
-        /// Where the outcome goes.
         reply: ReplyTo,
     },
-    /// Lead a partition from now on, or follow.
+    /// Become the partition's leader or a follower.
     Role(PartitionKey, Role),
-    /// What a follower says to this leader.
+    /// A follower's fetch request to this leader.
     Fetched {
-        /// Which partition.
         key: PartitionKey,
-        /// Who.
         by: Peer,
-        /// What it needs, and how far it has got.
+        /// The follower's request and progress.
         fetch: Fetch,
     },
-    /// What the leader has answered to this follower.
+    /// The leader's response to this follower.
     Replicate {
-        /// Which partition.
         key: PartitionKey,
-        /// Records, or where the logs part.
+        /// Records, or the point where the logs diverge.
         input: Input,
-        /// Given back when the replica has taken them.
+        /// Released once the replica has processed the input.
         memory: ReplicationMemory,
     },
-    /// Anything else that a replica is told, if it is here.
+    /// Any other input for a replica. Ignored if the replica is not open.
     To(PartitionKey, Input),
-    /// Look at a replica, if it is here.
+    /// Run a closure on a replica. Ignored if the replica is not open.
     Look(PartitionKey, Box<dyn FnOnce(&Replica) + Send>),
     /// Report the state of followers and of the syncer.
     Survey(oneshot::Sender<Survey>),
-    /// From the syncer.
+    /// The syncer has completed a round.
     RoundDone(RoundDone),
-    /// From another shard: the data directory has failed.
+    /// Another shard reports that the data directory has failed.
     StorageFailed,
-    /// Answer everything, sync and close all partitions, end the thread.
+    /// Complete all requests, sync and close all partitions, and exit the thread.
     Stop {
         /// The first error, if any.
         done: oneshot::Sender<Result<(), LogError>>,
     },
 }
 
-/// The response to [`Message::Survey`].
+/// The response to [`Message::Health`].
 pub struct Survey {
-    /// The followers of the partitions that the shard leads.
+    /// The lag of the followers of the partitions that the shard leads.
     pub followers: FollowerLags,
-    /// Age of the running sync round; zero without one.
+    /// Age of the running sync round; zero if there is none.
     pub syncing_for: Duration,
 }
 
-/// Room for one message of a leader, shared by the partitions that it is about.
+/// The permit for one replication response, shared by the partitions that it covers.
 /// Holds a slot of that leader's stream and bytes of the followers' share.
 pub type ReplicationMemory = Arc<[OwnedSemaphorePermit; 2]>;
 
-/// How much of a partition is in the tier.
+/// The range of a partition that is in the tier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tiered {
     /// First offset in the tier.
     pub start: Offset,
-    /// Offset after the last.
+    /// Offset after the last one in the tier.
     pub end: Offset,
-    /// The tier is on the same disk: copies outside of it only take room.
+    /// Whether the tier is on the same disk, so that local copies only waste space.
     pub eager: bool,
 }
 
@@ -110,28 +101,28 @@ impl From<Tiered> for Input {
     }
 }
 
-/// A partition to be opened.
+/// A request to open a partition.
 pub struct Open {
-    /// Where it is shown.
+    /// The slot in which the partition publishes its state.
     pub shown: Arc<Shown>,
-    /// Its settings.
     pub config: ReplicaConfig,
-    /// What it is there for.
+    /// The replica's initial role.
     pub role: Role,
-    /// What of it is in the tier.
+    /// The range that is in the tier.
     pub tiered: Option<Tiered>,
-    /// The broker was stopped cleanly: nothing has to be recovered.
+    /// Whether the broker shut down cleanly, so that no recovery is needed.
     pub clean: bool,
-    /// What was found.
+    /// Receives the recovery report.
     pub done: oneshot::Sender<Result<RecoveryReport, LogError>>,
 }
 
-/// The way to a shard. Bounded by the memory of those who send: every request holds its bytes.
+/// The sender to a shard. It is bounded by the senders' memory, because every request holds a
+/// reservation.
 #[derive(Clone)]
 pub struct ShardMailbox(pub(super) mpsc::Sender<Message>);
 
 impl ShardMailbox {
-    /// Sends. After the shard has stopped the message is dropped, and with it the way back.
+    /// Sends a message. If the shard has stopped, the message and its reply channel are dropped.
     pub fn send(&self, message: Message) {
         drop(self.0.send(message));
     }

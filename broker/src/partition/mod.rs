@@ -1,4 +1,4 @@
-//! Partitions on this broker: who holds them, and the threads that drive them.
+//! This broker's partitions, and the storage threads that drive them.
 
 pub mod fetch;
 pub mod handle;

@@ -1,4 +1,5 @@
-//! Reading partitions: positions to offsets, and batches below the high watermark.
+//! Reads from partitions: resolves positions to offsets, and reads batches below the high
+//! watermark.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -12,10 +13,10 @@ use super::tail::{TailCache, TailRead};
 use crate::error::BrokerError;
 use crate::limits::DECODED_BYTES_MAX;
 
-/// A place in a partition to read from.
+/// A position in a partition to read from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Position {
-    /// This very offset.
+    /// An exact offset.
     Offset(i64),
     /// The first record at or after this time, in milliseconds since the epoch.
     Timestamp(i64),
@@ -23,40 +24,37 @@ pub enum Position {
     Earliest,
     /// The high watermark.
     Latest,
-    /// The high watermark less this many offsets.
+    /// This many offsets before the high watermark.
     Last(u64),
 }
 
-/// One partition of one topic, by name for messages and by handle for work.
+/// A local partition: its name for messages, and its handle.
 #[derive(Clone)]
 pub struct PartitionRef {
     /// `namespace/name`.
     pub topic: Arc<str>,
-    /// The partition.
     pub partition: u32,
-    /// The way to it.
     pub handle: Arc<PartitionHandle>,
 }
 
-/// A partition's offsets, as answers carry them.
+/// A partition's offsets, as reported in responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bounds {
     /// The oldest offset that can be read.
     pub log_start: Offset,
-    /// Everything below is committed.
+    /// All records below this offset are committed.
     pub high_watermark: Offset,
-    /// The leader's present epoch.
+    /// The leader's current epoch.
     pub leader_epoch: LeaderEpoch,
 }
 
-/// A position that was looked up.
+/// A position resolved to an offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Resolved {
-    /// Where it is.
     pub offset: Offset,
-    /// For a time that found a record: that record's timestamp.
+    /// The record's timestamp, if a timestamp lookup found a record.
     pub timestamp_ms: Option<i64>,
-    /// The partition's offsets at that moment.
+    /// The partition's offsets at the time of the lookup.
     pub bounds: Bounds,
 }
 
@@ -71,12 +69,12 @@ impl Published {
 }
 
 impl PartitionRef {
-    /// What the partition shows, if this broker leads it.
+    /// Returns the published state, if this broker leads the partition.
     pub fn published(&self) -> Result<Arc<Published>, BrokerError> {
         self.led().ok_or_else(|| self.offline())
     }
 
-    /// The error for a partition that this broker cannot serve at present.
+    /// Builds the error for a partition that this broker currently cannot serve.
     pub fn offline(&self) -> BrokerError {
         BrokerError::PartitionOffline {
             topic: self.topic.to_string(),
@@ -84,18 +82,20 @@ impl PartitionRef {
         }
     }
 
-    /// What followers have may be behind what readers have seen.
+    /// Returns the published state only on the leader. A follower may lag behind what readers have
+    /// already seen.
     fn led(&self) -> Option<Arc<Published>> {
         let published = self.handle.published();
         published.filter(|published| published.leader_epoch.is_some())
     }
 
-    /// The partition's offsets.
+    /// Returns the partition's offsets.
     pub fn bounds(&self) -> Result<Bounds, BrokerError> {
         Ok(self.published()?.bounds())
     }
 
-    /// Refuses a reader that means another topic of this name; empty means any.
+    /// Returns an error if the topic does not have the expected `id`. An empty `id` matches any
+    /// topic.
     pub fn check_topic(&self, id: &str) -> Result<(), BrokerError> {
         let present = self.handle.key.topic;
         if id.is_empty() || id == present.to_string() {
@@ -107,7 +107,7 @@ impl PartitionRef {
         })
     }
 
-    /// Refuses a reader that knows another leadership than the present one.
+    /// Returns an error if the reader's leader epoch is not the current one.
     pub fn check_epoch(&self, asked: Option<LeaderEpoch>) -> Result<(), BrokerError> {
         let actual = self.bounds()?.leader_epoch;
         match asked {
@@ -116,8 +116,9 @@ impl PartitionRef {
         }
     }
 
-    /// The largest epoch at or below `asked` and the offset at which it ends, for a reader that checks whether its position
-    /// was truncated; `None` for an epoch that has not begun. Readers also hold epochs that the log has no records of.
+    /// Returns the largest epoch at or below `requested` and its end offset, for a reader that
+    /// checks whether its position was truncated. `None` for a future epoch. Readers may also hold
+    /// epochs in which the log has no records.
     pub fn epoch_end(
         &self,
         asked: LeaderEpoch,
@@ -131,7 +132,7 @@ impl PartitionRef {
         })
     }
 
-    /// Looks a position up. Blocks for a time, since that reads from the disk.
+    /// Resolves a position. Blocks for a timestamp, which needs a disk read.
     pub fn resolve(&self, position: Position) -> Result<Resolved, BrokerError> {
         let published = self.published()?;
         let bounds = published.bounds();
@@ -177,8 +178,8 @@ impl PartitionRef {
             })
     }
 
-    /// Batches from the one that holds `from`, below the high watermark; at least one if there is
-    /// any. Blocks.
+    /// Reads batches below the high watermark, starting with the one that contains `from`. Returns
+    /// at least one if any is available. Blocks.
     pub fn read(&self, from: Offset, bytes_max: usize) -> Result<(ReadSlice, Bounds), BrokerError> {
         let published = self.published()?;
         let bounds = published.bounds();
@@ -197,8 +198,8 @@ impl PartitionRef {
         Ok((slice, bounds))
     }
 
-    /// The same at once, without ever waiting for the disk; `None` if [`PartitionRef::read`] has to. What another reader
-    /// has read just before is not read again.
+    /// Non-blocking read. Returns `None` if it would wait for the disk; use [`PartitionRef::read`]
+    /// then. Reuses what another reader has just read.
     pub fn read_now(
         &self,
         from: Offset,
@@ -212,7 +213,7 @@ impl PartitionRef {
                 bytes: bytes::Bytes::new(),
                 next_offset: from,
             },
-            // Deleted since it was read.
+            // The records may be cached, but have been deleted since.
             false if from < bounds.log_start => return None,
             false => {
                 let (view, limit) = (&published.view, bounds.high_watermark);

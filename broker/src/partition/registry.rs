@@ -1,4 +1,4 @@
-//! Which partitions this broker has, and which storage thread owns each.
+//! Maps this broker's partitions to their handles and storage threads.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// No partitions yet. `marks` say which shard owns which.
+    /// Creates an empty registry. `marks` determines which shard owns a partition.
     pub fn new(shards: Vec<ShardMailbox>, marks: Arc<MarkStore>) -> Registry {
         Registry {
             shards,
@@ -29,12 +29,12 @@ impl Registry {
         }
     }
 
-    /// The partition's handle, if this broker has it.
+    /// Returns the partition's handle, if this broker has it.
     pub fn get(&self, key: PartitionKey) -> Option<Arc<PartitionHandle>> {
         self.partitions.read().get(&key).cloned()
     }
 
-    /// Adds a partition, which its shard still has to open.
+    /// Adds a partition that its shard has yet to open.
     pub fn add(&self, key: PartitionKey) -> Arc<PartitionHandle> {
         let handle = PartitionHandle::new(key, self.shard_of(key).clone());
         self.partitions.write().insert(key, handle.clone());
@@ -42,32 +42,30 @@ impl Registry {
         handle
     }
 
-    /// Forgets a partition. Whether it was here.
+    /// Removes a partition, and returns whether it was present.
     pub fn remove(&self, key: PartitionKey) -> bool {
         self.partitions.write().remove(&key).is_some()
     }
 
-    /// Tells when partitions have been added.
+    /// Subscribes to the addition of partitions.
     pub fn watch_added(&self) -> watch::Receiver<()> {
         self.added.subscribe()
     }
 
-    /// The mailbox of the shard that owns a partition.
+    /// Returns the mailbox of the shard that owns a partition.
     pub fn shard_of(&self, key: PartitionKey) -> &ShardMailbox {
         &self.shards[self.marks.shard_of(key)]
     }
 
-    /// All shards.
     pub fn shards(&self) -> &[ShardMailbox] {
         &self.shards
     }
 
-    /// How many partitions there are.
+    /// Returns the number of partitions.
     pub fn count(&self) -> usize {
         self.partitions.read().len()
     }
 
-    /// All handles.
     pub fn handles(&self) -> Vec<Arc<PartitionHandle>> {
         self.partitions.read().values().cloned().collect()
     }

@@ -1,42 +1,40 @@
-//! Where the outcome of a request goes.
+//! Reply channels for the outcomes of requests.
 
 use headwater_core::replica::{Outcome, Refusal};
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
-/// Where the outcome of a request goes. Holds its memory until then. If it is dropped unsent, the outcome is unknown, and
-/// that is what is said.
+/// The reply channel of a request, which holds its memory until the outcome is sent. If dropped
+/// unsent, it reports an unknown outcome.
 pub struct ReplyTo {
     route: Option<ReplyRoute>,
     _memory: Option<OwnedSemaphorePermit>,
 }
 
-/// The way back.
+/// The destination of an outcome.
 pub enum ReplyRoute {
-    /// To one waiting call.
+    /// A single waiting call.
     Call(oneshot::Sender<Result<Outcome, Refusal>>),
-    /// To a stream.
+    /// A stream of batches.
     Stream(mpsc::UnboundedSender<StreamReply>, StreamSlot),
 }
 
-/// Where a stream keeps what it knows of a batch.
+/// Identifies a batch within its stream.
 #[derive(Clone, Copy, Debug)]
 pub struct StreamSlot {
-    /// One for each partition that the stream writes to.
+    /// Index of the stream's queue for the batch's partition.
     pub lane: usize,
-    /// The batch's number in the stream.
+    /// The batch's sequence number in the stream.
     pub index: u64,
 }
 
 /// The outcome of one batch of a stream.
 pub struct StreamReply {
-    /// Which batch.
     pub slot: StreamSlot,
-    /// What became of it.
     pub result: Result<Outcome, Refusal>,
 }
 
 impl ReplyTo {
-    /// A way back that gives `memory` back with the outcome.
+    /// Creates a reply channel that releases `memory` with the outcome.
     pub fn new(route: ReplyRoute, memory: Option<OwnedSemaphorePermit>) -> ReplyTo {
         ReplyTo {
             route: Some(route),
@@ -44,7 +42,7 @@ impl ReplyTo {
         }
     }
 
-    /// Sends the outcome. Nobody waiting any more is no error.
+    /// Sends the outcome. A closed receiver is ignored.
     pub fn send(mut self, result: Result<Outcome, Refusal>) {
         self.deliver(result);
     }

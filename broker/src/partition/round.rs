@@ -1,9 +1,9 @@
-//! What has to become durable together: the group commit.
+//! Sync rounds, which implement group commit.
 
 use headwater_log::{EpochJob, PartitionKey, StartJob, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 
-/// What has to become durable together.
+/// The work that becomes durable together in one group commit.
 #[derive(Default)]
 pub struct Round {
     /// Logs to sync.
@@ -20,21 +20,21 @@ impl Round {
         self.syncs.is_empty() && self.epochs.is_empty() && self.starts.is_empty()
     }
 
-    /// Leaves out partitions that are gone.
+    /// Drops the epoch and start jobs of partitions that are no longer open.
     pub fn retain(&mut self, is_here: impl Fn(&PartitionKey) -> bool) {
         self.epochs.retain(|job| is_here(&job.key));
         self.starts.retain(|job| is_here(&job.key));
     }
 }
 
-/// What has become durable.
+/// The result of a sync round.
 pub struct RoundDone {
-    /// Partitions with their synced ends.
+    /// Partitions with their synced end offsets.
     pub synced: Vec<(PartitionKey, Offset)>,
-    /// Partitions whose epochs file names the epoch.
+    /// Partitions whose epochs file now contains the epoch.
     pub epochs: Vec<(PartitionKey, LeaderEpoch)>,
-    /// Partitions whose log start is recorded.
+    /// Partitions whose log start is now recorded.
     pub starts: Vec<(PartitionKey, Offset)>,
-    /// Epochs files and log starts that the disk had no room for: they come again with the next round, before all others.
+    /// Epoch and start jobs that failed on a full disk. They are retried first in the next round.
     pub put_off: Round,
 }

@@ -8,12 +8,12 @@ use headwater_log::PartitionKey;
 use super::read::{Bounds, PartitionRef};
 use crate::error::BrokerError;
 
-/// Where a partition is served.
+/// The location of a partition's leader.
 #[derive(Clone)]
 pub enum Route {
-    /// By this broker.
+    /// This broker leads the partition.
     Here(PartitionRef),
-    /// By another one.
+    /// Another broker leads the partition.
     At(Elsewhere),
 }
 
@@ -24,7 +24,6 @@ pub struct Elsewhere {
     pub topic: Arc<str>,
     /// The partition.
     pub key: PartitionKey,
-    /// Who leads it.
     pub leader: BrokerId,
 }
 
@@ -45,7 +44,8 @@ impl Route {
         }
     }
 
-    /// Refuses a reader that means another topic of this name; empty means any.
+    /// Returns an error if the topic does not have the expected `id`. An empty `id` matches any
+    /// topic.
     pub fn check_topic(&self, id: &str) -> Result<(), BrokerError> {
         let present = self.key().topic;
         if id.is_empty() || id == present.to_string() {
@@ -57,7 +57,7 @@ impl Route {
         })
     }
 
-    /// The partition's offsets, if they are known here.
+    /// Returns the partition's offsets if it is local and open.
     pub fn bounds(&self) -> Option<Bounds> {
         match self {
             Route::Here(partition) => partition.bounds().ok(),

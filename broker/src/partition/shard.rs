@@ -1,8 +1,8 @@
-//! A storage thread: owns the replicas of the partitions that hash to it and drives their turns.
+//! A storage thread. It owns the replicas of the partitions that hash to it, and steps them.
 //!
-//! It takes what is in its mailbox, reads the clocks once, lets every touched replica take one
-//! turn, and carries out what the turns say. Syncs run on the shard's [`syncer`]
-//! while turns go on; whatever has become unsynced meanwhile is the next group to be committed.
+//! Each iteration drains the mailbox, reads the clocks once, steps every replica that has input,
+//! and executes the outputs. Syncs run concurrently on the shard's [`syncer`]; whatever is appended
+//! meanwhile forms the next group commit.
 
 mod cutting;
 mod followed;
@@ -28,7 +28,7 @@ use super::syncer::{self, ShardEnv, SyncerMailbox};
 use crate::limits::{SHARD_MESSAGES_PER_TURN_MAX, SHARD_TICK};
 use crate::storage::{FailsOnPanic, Storage};
 
-/// Starts the thread.
+/// Starts a shard's thread.
 pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> {
     let (sender, mailbox) = mpsc::channel();
     let syncer = syncer::start(index, env.clone(), ShardMailbox(sender.clone()))?;
@@ -64,13 +64,13 @@ pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> 
 
 struct Slot {
     replica: Replica,
-    /// As it was told last.
+    /// The role that the replica was last assigned.
     role: Role,
-    /// What each follower has said last.
+    /// The last fetch of each follower.
     reports: Vec<(Peer, Fetch)>,
     shown: Arc<Shown>,
     inbox: Vec<Input>,
-    /// Stands in `unsynced`.
+    /// Whether the partition is listed in `unsynced`.
     sync_wanted: bool,
 }
 
@@ -82,26 +82,26 @@ struct Shard {
     slots: HashMap<PartitionKey, Slot>,
     replies: HashMap<Ticket, ReplyTo>,
     next_ticket: u64,
-    /// Partitions with something in their inbox.
+    /// Partitions with a non-empty inbox.
     touched: Vec<PartitionKey>,
-    /// What the syncer gets next, besides the sync jobs.
+    /// The epoch and start jobs for the next round.
     round: Round,
     round_running: bool,
     round_started: Instant,
-    /// Partitions that asked for a sync.
+    /// Partitions that requested a sync.
     unsynced: Vec<PartitionKey>,
     /// Partitions with segments to unlink.
     reclaim: Vec<PartitionKey>,
-    /// Held until the next turns are taken.
+    /// Held until the replicas have been stepped.
     replicating: Vec<ReplicationMemory>,
-    /// Partitions with a log that has to be cut.
+    /// Partitions whose log must be truncated.
     cuts: Vec<PartitionKey>,
-    /// The syncer may still be about to write the marks of its last round.
+    /// Whether the syncer may still be writing the sync marks of its last round.
     marks_are_due: bool,
     ticked_ms: u64,
-    /// The same for leaders that wait for followers.
+    /// Time of the last tick for leaders that wait for followers.
     followers_ticked_ms: u64,
-    /// Those who wait until nothing holds the files of partitions that were closed.
+    /// Callers waiting for the files of closed partitions to be released.
     closing: Vec<oneshot::Sender<()>>,
 }
 
@@ -126,7 +126,7 @@ impl Shard {
             }
             self.tick();
             self.take_turns();
-            // Also when no replica took a turn: a leader's stream waits for this memory.
+            // Clear it even if no replica was stepped: a leader's stream waits for this memory.
             self.replicating.clear();
             self.cut_logs();
             self.tell_closed();
@@ -142,7 +142,8 @@ impl Shard {
         }
     }
 
-    /// The next message; `Some(None)` when it is time for a tick; `None` when all senders are gone.
+    /// Returns the next message, `Some(None)` when a tick is due, or `None` when all senders are
+    /// gone.
     fn wait(&self) -> Option<Option<Message>> {
         if !self.reclaim.is_empty() {
             return Some(self.mailbox.try_recv().ok());
@@ -308,9 +309,10 @@ impl Shard {
         }));
     }
 
-    /// Hands all that waits to the syncer, unless it is busy: then it is the next group.
+    /// Sends all pending work to the syncer, unless a round is running; then it forms the next
+    /// group.
     fn start_round(&mut self) {
-        // After a failure nothing would come back of it.
+        // After a storage failure, a round would never complete.
         if self.round_running || self.env.storage.has_failed() {
             return;
         }
@@ -345,7 +347,8 @@ impl Shard {
         }
     }
 
-    /// What the disk had no room for comes again, in order with what has come since. A stop does not wait for that.
+    /// Requeues the jobs that failed on a full disk, ahead of newer ones. A stopping shard does not
+    /// wait for them.
     fn put_off(&mut self, mut round: Round, is_stopping: bool) {
         round.retain(|key| self.slots.contains_key(key));
         if !is_stopping {
@@ -353,7 +356,7 @@ impl Shard {
             self.round.starts.splice(..0, round.starts);
         } else if !round.is_empty() && !self.replies.is_empty() {
             let storage = &self.env.storage;
-            storage.give_up("the disk is full, and the broker stops");
+            storage.give_up("the disk is full while the broker is stopping");
         }
     }
 

@@ -1,4 +1,4 @@
-//! What a partition shows to its readers, who never wait for its writer.
+//! The state that a partition publishes to its readers, which never wait for its writer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -10,37 +10,36 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::wait::{Waiter, Waiters};
 
-/// What a partition shows to readers.
+/// A snapshot of a partition for readers.
 pub struct Published {
-    /// The log as of the last turn that changed it.
+    /// The log as of the last step that changed it.
     pub view: LogView,
-    /// Readers may see what lies below.
+    /// Readers may see the records below this offset.
     pub high_watermark: Offset,
-    /// Everything below is on the medium.
+    /// All records below this offset are synced to the disk.
     pub synced_end: Offset,
-    /// The epoch under which this broker leads; `None` while it does not.
+    /// The epoch in which this broker leads; `None` if it does not.
     pub leads: Option<LeaderEpoch>,
-    /// The same, once readers may be told of the high watermark.
+    /// Like `leads`, but set only once the high watermark may be served to readers.
     pub leader_epoch: Option<LeaderEpoch>,
-    /// The epoch of its role, as leader or follower.
+    /// The epoch of the replica's role, as leader or follower.
     pub role_epoch: LeaderEpoch,
     /// For a follower, how its log compares with the leader's in that epoch.
     pub agreement: Agreement,
-    /// Set while it leads with a log that may be an old copy.
+    /// Set while the replica leads with a log that may be a stale copy.
     pub unverified: Option<Unverified>,
     /// Bytes on disk.
     pub size_bytes: u64,
     /// Segments on disk.
     pub segments: usize,
-    /// Everything below is in sealed segments.
+    /// All records below this offset are in sealed segments.
     pub sealed_end: Offset,
 }
 
-/// Where the owner of a partition shows it.
+/// The slot in which a shard publishes a partition's state.
 pub struct Shown {
-    /// Which one.
     pub key: PartitionKey,
-    /// Unlike that of any other of this process.
+    /// Unique within this process.
     pub(super) number: u64,
     is_opening: AtomicBool,
     published: ArcSwapOption<Published>,
@@ -48,7 +47,7 @@ pub struct Shown {
 }
 
 impl Shown {
-    /// Shows nothing until the partition has been opened.
+    /// Creates a slot that is empty until the partition has been opened.
     pub(super) fn new(key: PartitionKey) -> Shown {
         static NEXT_NUMBER: AtomicU64 = AtomicU64::new(0);
         Shown {
@@ -60,7 +59,7 @@ impl Shown {
         }
     }
 
-    /// What the partition shows; `None` while it is not open.
+    /// Returns the published state, or `None` while the partition is not open.
     pub fn published(&self) -> Option<Arc<Published>> {
         self.published.load_full()
     }
@@ -70,24 +69,25 @@ impl Shown {
         self.is_opening.load(Ordering::Acquire)
     }
 
-    /// Waits while the partition is being opened. Whether that went well, [`Shown::published`] says.
+    /// Waits until the attempt to open the partition has finished. [`Publisher::published`] shows
+    /// whether it succeeded.
     pub async fn opened(&self) {
         while self.is_opening() {
             let waiter = Arc::new(Waiter::default());
             self.watch(&waiter, 0);
-            // What came before the waiter stood in line would wake nobody.
+            // Check again: a publication before the registration wakes no waiter.
             if self.is_opening() {
                 waiter.news().await;
             }
         }
     }
 
-    /// Wakes `waiter` at the next publication, naming `place`.
+    /// Wakes `waiter` with `token` at the next publication.
     pub fn watch(&self, waiter: &Arc<Waiter>, place: usize) {
         self.waiters.add(waiter, place);
     }
 
-    /// Shows a new state, or that there is none any more, and wakes those who wait.
+    /// Publishes a new state, or `None` for a closed partition, and wakes the waiters.
     pub(super) fn publish(&self, published: Option<Published>) {
         self.published.store(published.map(Arc::new));
         self.is_opening.store(false, Ordering::Release);

@@ -1,11 +1,11 @@
-//! The thread that waits for the disk, so that turns need not.
+//! The thread that waits for the disk, so that replica steps do not have to.
 //!
-//! One round syncs whatever the shard's partitions had unsynced when it began: the group commit.
-//! Sync marks of a round are written after it and ride the next one, or are synced alone when no
-//! next one comes. Small appends are synced in the journal, all with one call, and their marks wait with the
-//! segments that hold them for a checkpoint, on a thread of its own.
+//! One round syncs everything that was unsynced in the shard's partitions when it started: this is
+//! the group commit. A round's sync marks are written after it and are synced with the next round,
+//! or alone if none follows. Small appends are synced together in the journal with one call; their
+//! marks and segments wait for a checkpoint, which runs on its own thread.
 //!
-//! A full disk fails nothing: what it has no room for is tried again.
+//! A full disk is not a failure: the affected writes are retried.
 
 use std::sync::{Arc, mpsc};
 use std::thread;
@@ -26,37 +26,35 @@ use crate::replication::{Fetches, InSyncProposals};
 use crate::session::Session;
 use crate::storage::{FailsOnPanic, Storage};
 
-/// What all shards and their syncers share.
+/// State shared by all shards and their syncers.
 pub struct ShardEnv {
-    /// Where logs live.
+    /// The disk, journal and sync marks of the logs.
     pub log: LogEnv,
-    /// Whether the data directory is well.
+    /// Health of the data directory.
     pub storage: Arc<Storage>,
-    /// Counters.
     pub metrics: Metrics,
-    /// The clocks.
     pub clock: Clock,
-    /// How often roll, retention and background sync are looked at.
+    /// Interval at which segment roll, retention and background sync are checked.
     pub retention_interval: Duration,
-    /// Where followers say what they need.
+    /// Queue for the fetches of local followers.
     pub fetches: Arc<Fetches>,
-    /// Where leaders ask for other in-sync sets.
+    /// Queue for the ISR changes that local leaders propose.
     pub in_sync: Arc<InSyncProposals>,
-    /// Whether the quorum still counts on this broker.
+    /// The broker's session with the metadata quorum.
     pub session: Session,
 }
 
-/// The way to a syncer.
+/// The sender to a syncer.
 pub struct SyncerMailbox(mpsc::Sender<Round>);
 
 impl SyncerMailbox {
-    /// Sends a round; its outcome comes to the shard's mailbox.
+    /// Sends a round. Its result arrives in the shard's mailbox.
     pub fn send(&self, round: Round) {
         drop(self.0.send(round));
     }
 }
 
-/// Starts the thread. It ends when its mailbox is dropped, after it has synced its marks.
+/// Starts the syncer's thread. When its mailbox is dropped, it syncs its marks and exits.
 pub fn start(
     index: usize,
     env: Arc<ShardEnv>,
@@ -83,9 +81,10 @@ struct Syncer {
     index: usize,
     env: Arc<ShardEnv>,
     shard: ShardMailbox,
-    /// When a checkpoint of the journal was last begun.
+    /// Start time of the last journal checkpoint.
     checkpointed: Instant,
-    /// Whether the round before synced files: their marks are to be synced, as no journal holds them.
+    /// Whether the previous round synced segment files. No journal covers them, so their marks must
+    /// be synced.
     marks_are_due: bool,
 }
 
@@ -126,8 +125,8 @@ impl Syncer {
             starts: self.run_while_room(&mut round.starts, StartJob::run)?,
         };
         self.sync_all(&round.syncs)?;
-        // From the first failure on nothing of this directory is confirmed, even if its own sync
-        // went well.
+        // After the first failure, nothing in this data directory is confirmed, even if its own
+        // sync succeeded.
         if self.env.storage.has_failed() {
             return Ok(());
         }
@@ -156,14 +155,15 @@ impl Syncer {
         self.write_marks(&synced)
     }
 
-    /// Those that there is no room for are written with later ones, or when there are none for a while.
+    /// Writes sync marks. Those that fail on a full disk are written with later ones, or after an
+    /// idle period.
     fn write_marks(&self, ends: &[(PartitionKey, Offset)]) -> Result<(), LogError> {
         let marks = &self.env.log.marks;
         self.with_reserve(|| marks.write(self.index, ends))?;
         Ok(())
     }
 
-    /// Runs jobs in order as long as there is room for them, and returns the rest.
+    /// Runs jobs in order until the disk is full, and returns the rest.
     fn run_while_room<J>(
         &self,
         jobs: &mut Vec<J>,
@@ -177,7 +177,7 @@ impl Syncer {
         Ok(Vec::new())
     }
 
-    /// Syncs every job: small ones in the journal, the others where they are.
+    /// Syncs every job: small ones in the journal, the others in their segment files.
     fn sync_all(&mut self, jobs: &[SyncJob]) -> Result<(), LogError> {
         let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
             jobs.iter().partition(|job| job.journal_bytes().is_some());
@@ -199,7 +199,7 @@ impl Syncer {
         }
     }
 
-    /// Begins a checkpoint of the journal on a thread of its own.
+    /// Starts a journal checkpoint on its own thread, if one is due.
     fn checkpoint_if_due(&mut self) -> Result<(), LogError> {
         let long = self.checkpointed.elapsed() >= JOURNAL_CHECKPOINT_INTERVAL;
         let Some(checkpoint) = self.env.log.journal.begin_checkpoint(self.index, long) else {
@@ -218,8 +218,8 @@ impl Syncer {
         spawned.map(drop).map_err(|_| LogError::Failed)
     }
 
-    /// Syncs every job and the marks of the round before, side by side: a disk merges what waits
-    /// at the same time.
+    /// Syncs every job and the previous round's marks in parallel, because a disk merges concurrent
+    /// syncs.
     fn sync_files(&self, jobs: &[&SyncJob]) -> Result<(), LogError> {
         let marks_dirty = self.env.log.marks.is_dirty(self.index);
         match jobs {
@@ -241,7 +241,7 @@ impl Syncer {
         })
     }
 
-    /// `false`: there is no room, with the disk guard's reserve neither.
+    /// Returns `false` if the disk is full even with the disk guard's reserve.
     fn with_reserve(&self, run: impl Fn() -> Result<(), LogError>) -> Result<bool, LogError> {
         match self.env.storage.with_reserve(run) {
             Err(error) if error.is_full() => Ok(false),
@@ -254,8 +254,8 @@ fn run_all(jobs: &[&SyncJob]) -> Result<(), LogError> {
     jobs.iter().try_for_each(|job| job.run())
 }
 
-/// Few segments are synced one by one: nobody waits for that, but producers do for the journal's syncs, which the disk takes
-/// in between.
+/// Runs a checkpoint. A few segments are synced sequentially: nothing waits for them, and the disk
+/// can interleave the journal syncs that producers do wait for.
 fn run_checkpoint(env: &ShardEnv, checkpoint: Checkpoint) -> Result<(), LogError> {
     let parts = checkpoint.segments().div_ceil(CHECKPOINT_SYNCS_PER_THREAD);
     let parts = parts.min(SYNC_THREADS_PER_ROUND_MAX);

@@ -1,7 +1,7 @@
-//! What readers at the end of a partition have just read, for the others that wait there.
+//! Caches recent reads at the end of a partition for other readers there.
 //!
-//! One append wakes all readers at the end, and they ask for the same bytes: the first reads and verifies them, the
-//! others get what it read.
+//! One append wakes all tailing readers, and they request the same bytes. The first reads and
+//! verifies them, and the others reuse its result.
 
 use headwater_log::ReadSlice;
 use headwater_record::Offset;
@@ -10,18 +10,18 @@ use quick_cache::{DefaultHashBuilder, OptionsBuilder, Weighter};
 
 use crate::limits::{KIB, TAIL_CACHE_BYTES};
 
-/// Names a read: two with the same name give the same bytes.
+/// The cache key of a read. Reads with equal keys return the same bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct TailRead {
-    /// The number of the partition's handle.
+    /// The id of the partition's publisher.
     pub(super) handle: u64,
-    /// Of the view: after a truncation other records may stand at the same offsets.
+    /// The view's generation. After a truncation, the same offsets may hold other records.
     pub(super) generation: u64,
     pub(super) from: Offset,
     pub(super) limit: Offset,
 }
 
-/// The last reads at the ends of all partitions, within [`TAIL_CACHE_BYTES`].
+/// The most recent tail reads of all partitions, up to [`TAIL_CACHE_BYTES`].
 pub struct TailCache(Cache<TailRead, ReadSlice, Weight>);
 
 #[derive(Clone)]
@@ -51,7 +51,8 @@ impl Default for TailCache {
 }
 
 impl TailCache {
-    /// What was read under this name, or what `read` gives now; at most `bytes_max`, unless `read` gives more.
+    /// Returns the cached result if it fits in `bytes_max`; otherwise calls `read` and caches its
+    /// result.
     pub(super) fn get(
         &self,
         name: TailRead,
@@ -100,7 +101,7 @@ mod tests {
         assert_eq!(held(&cache, name(0), 100), None);
         cache.get(name(0), 100, || slice(100)).unwrap();
         assert_eq!(held(&cache, name(0), 100), Some(100));
-        assert_eq!(held(&cache, name(0), 99), None, "more than was asked for");
+        assert_eq!(held(&cache, name(0), 99), None, "larger than requested");
         let others = [
             TailRead {
                 handle: 1,
@@ -128,6 +129,6 @@ mod tests {
             cache.get(name(from), 1 << 20, || slice(256 << 10)).unwrap();
             assert!(cache.0.weight() <= TAIL_CACHE_BYTES);
         }
-        assert!(cache.0.len() > 1, "and does hold some");
+        assert!(cache.0.len() > 1, "the cache is not empty");
     }
 }

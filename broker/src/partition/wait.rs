@@ -1,17 +1,17 @@
-//! Waiting for news of any of several partitions.
+//! Waits for an update of any of several partitions.
 //!
-//! A partition wakes whoever waits for it once. Whoever has seen what came waits there again, so that the cost follows the
-//! partitions with news, not all that are waited for.
+//! A partition wakes each registered waiter once, and the waiter registers again after handling the
+//! update. The cost thus depends on the updated partitions, not on all watched ones.
 
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// Dead waiters are swept out when a list has grown to this many, and each time that it has doubled since.
+/// Dropped waiters are purged when a list reaches this length, and each time it has doubled since.
 const WAITERS_BEFORE_SWEEP: usize = 64;
 
-/// Waits for several partitions, each under a place that it chooses.
+/// Waits for several partitions, each identified by a token of the caller's choice.
 #[derive(Default)]
 pub struct Waiter {
     news: Mutex<Vec<usize>>,
@@ -19,7 +19,7 @@ pub struct Waiter {
 }
 
 impl Waiter {
-    /// Places of the partitions that have shown something new since they were last waited for; at least one.
+    /// Waits for updates, and returns the tokens of the updated partitions; at least one.
     pub async fn news(&self) -> Vec<usize> {
         loop {
             let news = std::mem::take(&mut *self.news.lock());
@@ -30,14 +30,14 @@ impl Waiter {
         }
     }
 
-    /// There is news of the partition at this place.
+    /// Reports an update of the partition with this token.
     pub fn wake(&self, place: usize) {
         self.news.lock().push(place);
         self.notify.notify_one();
     }
 }
 
-/// Those who wait for one partition.
+/// The waiters registered with one partition.
 #[derive(Default)]
 pub(super) struct Waiters(Mutex<List>);
 
@@ -88,7 +88,7 @@ mod tests {
         assert_eq!(
             waiter.news().now_or_never(),
             None,
-            "nobody waits there again"
+            "the waiter has not registered again"
         );
     }
 

@@ -1,4 +1,4 @@
-//! The way to the internal listeners of the cluster's other brokers.
+//! Connections to the internal listeners of the cluster's other brokers.
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
@@ -23,31 +23,31 @@ use crate::limits::{
 use crate::net::INTERNAL_LISTENER;
 use crate::secret::Secret;
 
-/// Where the newest metadata is.
+/// Returns the newest metadata image.
 pub type Images = Arc<dyn Fn() -> Arc<Image> + Send + Sync>;
 
 /// Carries the sender's cluster id in every request between brokers.
 pub(crate) const CLUSTER_HEADER: &str = "headwater-cluster";
 
-/// A connection to another broker, which comes about with the first call and again after it broke. Its calls show the
-/// cluster's secret.
+/// A connection to another broker. It connects on the first call and reconnects after a failure.
+/// Its calls carry the cluster secret.
 pub type PeerChannel = InterceptedService<Channel, ShowSecret>;
 
-/// Each kind has its own connection to a peer, so that a stalled one blocks no other.
+/// A kind of traffic. Each has its own connection to a peer, so that a stalled one blocks no other.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Traffic {
     /// Raft messages, proposals and joins.
     Quorum,
     /// Followers' fetches.
     Replication,
-    /// Forwarded batches, which the receiver stops reading when its memory is used up.
+    /// Forwarded batches, which the receiver stops reading when its memory is exhausted.
     Appends,
     /// Other forwarded requests.
     Calls,
 }
 
 impl Traffic {
-    /// Connections that one peer opens.
+    /// Number of connections that one peer opens.
     pub(crate) const KINDS: usize = 4;
 
     /// Brokers below [`SAFETY_LEVEL`] accept a fixed number of connections, so a large cluster shares one per peer until it
@@ -61,21 +61,22 @@ impl Traffic {
     }
 }
 
-/// The way to the cluster's other brokers.
+/// Connections to the cluster's other brokers.
 pub struct Peers {
     secret: Arc<Secret>,
     /// The sum of the receive windows for fetch responses from all leaders.
     follower_windows_bytes: u64,
     channels: Mutex<HashMap<(String, Traffic), PeerChannel>>,
     cluster: Arc<OnceLock<ClusterId>>,
-    /// Where brokers say that they are: newer than the metadata, which some do not have yet.
+    /// The addresses that brokers have reported themselves. They are newer than the metadata, which
+    /// some brokers do not have yet.
     told: Mutex<HashMap<BrokerId, Learnt>>,
 }
 
 /// An address that overrides the metadata until the broker's registration changes.
 struct Learnt {
     address: String,
-    /// The epoch and address in the image when this was learnt.
+    /// The broker's epoch and address in the image when it reported this address.
     registration: Option<(BrokerEpoch, String)>,
 }
 
@@ -88,7 +89,7 @@ fn registration(image: &Image, broker: BrokerId) -> Option<(BrokerEpoch, String)
 }
 
 impl Peers {
-    /// No connection yet.
+    /// Creates an empty connection pool.
     pub(crate) fn new(secret: Arc<Secret>, follower_windows_bytes: u64) -> Peers {
         Peers {
             secret,
@@ -99,13 +100,13 @@ impl Peers {
         }
     }
 
-    /// The quorum's connection to a broker; `None` if it has not said where its internal listener is. Must be called within a Tokio
-    /// runtime.
+    /// Returns the quorum's connection to a broker, or `None` if its internal address is unknown.
+    /// Must be called within a Tokio runtime.
     pub fn to(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
         self.for_traffic(image, broker, Traffic::Quorum)
     }
 
-    /// The same for any kind of traffic.
+    /// Returns the connection to a broker for a kind of traffic.
     pub fn for_traffic(
         &self,
         image: &Image,
@@ -137,7 +138,8 @@ impl Peers {
         self.cluster.get_or_init(|| cluster);
     }
 
-    /// Asks the process at `address` for its cluster id and, if it has registered, its broker id.
+    /// Queries the process at `address` for its cluster id and, if it has registered, its broker
+    /// id.
     pub(crate) async fn identify(&self, address: &str) -> Option<(ClusterId, Option<BrokerId>)> {
         let mut client = BrokerServiceClient::new(self.at(address)?);
         let response = timeout(
@@ -149,7 +151,7 @@ impl Peers {
         Some((cluster, response.broker_id.map(|id| BrokerId(id as u32))))
     }
 
-    /// A broker has said where it is.
+    /// Records the address that a broker has reported.
     pub(crate) fn learn(&self, image: &Image, broker: BrokerId, address: &str) {
         let learnt = Learnt {
             address: address.to_owned(),
@@ -164,7 +166,7 @@ impl Peers {
         (learnt.registration == registration(image, broker)).then(|| learnt.address.clone())
     }
 
-    /// The connection to `host:port`; `None` if that is no address.
+    /// Returns the connection to `host:port`, or `None` if the address is invalid.
     pub fn at(&self, address: &str) -> Option<PeerChannel> {
         self.connect(address, Traffic::Quorum, HTTP2_STREAM_WINDOW_BYTES)
     }
@@ -180,7 +182,7 @@ impl Peers {
         Some(channel)
     }
 
-    /// A connection for one caller alone, so that a stalled probe blocks no other traffic.
+    /// Opens a dedicated connection, so that a stalled probe blocks no other traffic.
     pub(crate) fn connect_anew(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
         let address = image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?;
         self.open(address, HTTP2_STREAM_WINDOW_BYTES)

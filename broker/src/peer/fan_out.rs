@@ -1,6 +1,7 @@
-//! Sends one request to several brokers at once, for reports that cover the whole cluster.
+//! Sends one request to several brokers concurrently, for cluster-wide reports.
 //!
-//! Peers see the broker principal, which is direct, so they report only on themselves and the request spreads no further.
+//! Peers see the broker principal, which is direct, so they report only on themselves and do not
+//! fan out again.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use crate::limits::{REPORT_FENCED_TIMEOUT, REPORT_TIMEOUT};
 use crate::metadata::MetadataHandle;
 use crate::peer::PeerChannel;
 
-/// The outcome of a fan-out, in the order of the brokers that were asked.
+/// The outcome of a fan-out, in the order in which the brokers were given.
 pub(crate) struct Responses<T> {
     pub(crate) answered: Vec<(BrokerId, T)>,
     pub(crate) unanswered: Vec<v1::UnansweredBroker>,
@@ -98,14 +99,15 @@ fn root_cause(status: &Status) -> String {
     cause.map_or_else(|| status.message().to_owned(), ToString::to_string)
 }
 
-/// Half of the caller's timeout at most, so that a silent broker yields a partial report and not a timeout.
+/// Returns at most half of the caller's timeout, so that an unresponsive broker yields a partial
+/// report instead of a timeout.
 pub(crate) fn report_timeout<T>(request: &Request<T>) -> Duration {
     let header = request.metadata().get("grpc-timeout");
     let timeout = header.and_then(|header| parse_timeout(header.to_str().ok()?));
     timeout.map_or(REPORT_TIMEOUT, |timeout| REPORT_TIMEOUT.min(timeout / 2))
 }
 
-/// tonic keeps its own parser of this header private.
+/// Parses `grpc-timeout`. tonic's own parser is private.
 fn parse_timeout(header: &str) -> Option<Duration> {
     let (count, unit) = header.split_at_checked(header.len().checked_sub(1)?)?;
     let unit = match unit {

@@ -1,4 +1,5 @@
-//! `FindingService`, and its caller. Any broker can verify the tier, while the finding is on the broker that met the damage.
+//! `FindingService` and its client. Any broker can verify the tier, but the finding is stored on
+//! the broker that detected the damage.
 
 use std::collections::HashSet;
 
@@ -25,7 +26,8 @@ impl FindingService for FindingServer {
 }
 
 impl RemoteBrokers<'_> {
-    /// Resolves `TIER_OBJECT_LOST` for these partitions. A broker that does not answer keeps it until the next verification.
+    /// Resolves `TIER_OBJECT_LOST` for these partitions on all brokers. A broker that does not
+    /// respond keeps it until the next verification.
     pub(crate) async fn resolve_everywhere(self, findings: &Findings, partitions: &[String]) {
         if partitions.is_empty() {
             return;

@@ -37,7 +37,7 @@ impl Origin {
         }
     }
 
-    /// The origin that the listener attached to an authenticated request.
+    /// Returns the origin that the listener attached to an authenticated request.
     pub(crate) fn of<T>(request: &Request<T>) -> Origin {
         let origin = request.extensions().get().copied();
         origin.unwrap_or(Origin::UnidentifiedBroker)
@@ -45,7 +45,8 @@ impl Origin {
 
     /// Accepts a missing id only while the cluster may still have brokers that send none.
     pub(crate) fn check(self, own: ClusterId, image: &Image) -> Result<(), Status> {
-        // The level of an empty image says nothing about the cluster that this broker is joining.
+        // The feature level of an empty image says nothing about the cluster that this broker is
+        // joining.
         let is_id_required = image.cluster().is_some() && image.feature_level() >= SAFETY_LEVEL;
         let message = match self {
             Origin::Broker(other) if other != own => {

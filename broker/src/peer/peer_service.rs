@@ -1,4 +1,4 @@
-//! `PeerService`: facts that brokers compare directly, without the quorum.
+//! `PeerService`: state that brokers compare directly, without the quorum.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! `QuorumService`: what brokers ask each other about the metadata.
+//! `QuorumService`: requests between brokers about the metadata.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -18,11 +18,11 @@ use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
 use crate::rpc::status::{refused, status};
 
-/// Answers other brokers as soon as there is metadata.
+/// Serves other brokers as soon as this one has metadata.
 pub(crate) struct Quorum {
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     pub(crate) peers: Arc<Peers>,
-    /// Turns true when the broker stops.
+    /// Becomes `true` when the broker stops.
     pub(crate) unserved: watch::Receiver<bool>,
     /// Time of the last warning about a broker of another cluster.
     pub(crate) warned_at: Mutex<Option<Instant>>,
@@ -34,7 +34,8 @@ impl Quorum {
         metadata.ok_or_else(|| refused(Reason::NotServing, "this broker has no metadata yet"))
     }
 
-    /// Accepts a stream by its first message, if it is for this broker and from its cluster.
+    /// Accepts a stream if its first message is addressed to this broker and comes from its
+    /// cluster.
     async fn accept(
         &self,
         origin: Origin,
@@ -81,7 +82,8 @@ impl QuorumService for Quorum {
         request: Request<v1::JoinRequest>,
     ) -> Result<Response<v1::JoinResponse>, Status> {
         let (metadata, cluster) = self.metadata()?;
-        // A new broker has no cluster id yet. The registration of a version that sends none is refused as too old.
+        // A new broker has no cluster id yet. A version that never sends one is rejected as too old
+        // when it registers.
         if let origin @ Origin::Broker(_) = Origin::of(&request) {
             origin.check(cluster, &metadata.image())?;
         }
@@ -108,7 +110,7 @@ impl QuorumService for Quorum {
         let (metadata, cluster) = self.metadata()?;
         let origin = Origin::of(&request);
         if origin == Origin::UnidentifiedBroker && metadata.quorum().informed_ms.is_none() {
-            // The image may still show an old feature level. The sender retries.
+            // The image may still have an old feature level. The sender retries.
             return Ok(Response::new(v1::ProposeResponse { position: None }));
         }
         origin.check(cluster, &metadata.image())?;

@@ -1,4 +1,4 @@
-//! Brings what the quorum says, and commands for its leader, to other brokers.
+//! Sends quorum messages to other brokers, and forwards commands to the quorum's leader.
 
 use std::collections::HashMap;
 use std::io;
@@ -31,10 +31,10 @@ pub(crate) fn starter(peers: Arc<Peers>, address: String) -> StartTransport {
     })
 }
 
-/// Carries parcels until nobody sends any more.
+/// Sends outgoing messages until its channel is closed.
 struct Post {
     peers: Arc<Peers>,
-    /// Where this broker is reached.
+    /// This broker's internal address.
     address: String,
     link: QuorumLink,
 }
@@ -51,7 +51,7 @@ impl Post {
                         tokio::spawn(post.clone().deliver(to, messages));
                         line
                     });
-                    // Whoever cannot be reached hears the next ones.
+                    // Drop the message if the peer's queue is full. Raft resends it.
                     drop(line.try_send(message));
                 }
                 Parcel::Command {
@@ -68,7 +68,7 @@ impl Post {
         Some(QuorumServiceClient::new(channel))
     }
 
-    /// Brings messages to one broker, by one stream after another.
+    /// Streams messages to one broker, reopening the stream whenever it ends.
     async fn deliver(self: Arc<Self>, to: BrokerId, mut messages: mpsc::Receiver<Message>) {
         while let Some(first) = messages.recv().await {
             if let Some(mut client) = self.client(to) {
@@ -91,7 +91,7 @@ impl Post {
                 };
                 tokio::select! {
                     ended = sent => if let Err(error) = ended {
-                        tracing::debug!(%to, %error, "a broker of the quorum cannot be reached");
+                        tracing::debug!(%to, %error, "cannot reach a broker of the quorum");
                     },
                     () = fill => {}
                 }
@@ -100,7 +100,7 @@ impl Post {
         }
     }
 
-    /// Has the quorum's leader put a command into the log.
+    /// Forwards a command to the quorum's leader.
     async fn propose(self: Arc<Self>, to: BrokerId, ticket: Ticket, command: EncodedCommand) {
         let forwarded = match self.client(to) {
             None => Forwarded::NotPlaced,
@@ -122,14 +122,14 @@ impl Post {
             }
         };
         if matches!(forwarded, Forwarded::NotPlaced) {
-            // The next leader is not known at once.
+            // Back off, because the next leader is not known immediately.
             tokio::time::sleep(QUORUM_REDIAL).await;
         }
         self.link.complete(ticket, forwarded);
     }
 }
 
-/// Whether there was no connection by which the call could have got anywhere.
+/// Whether the call failed to connect, so that the peer cannot have received it.
 fn was_never_sent(status: &Status) -> bool {
     let mut cause = std::error::Error::source(status);
     while let Some(error) = cause {

@@ -1,4 +1,4 @@
-//! `ReplicaService`, and its callers.
+//! `ReplicaService` and its clients.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,13 +16,13 @@ use crate::limits::{REPORT_BYTES_MAX, REPORT_TIMEOUT};
 
 /// A broker's data directory.
 pub struct LogDir {
-    /// Its absolute path on that broker.
+    /// Absolute path on that broker.
     pub path: String,
-    /// The size of its file system.
+    /// Size of the file system.
     pub total_bytes: u64,
-    /// The free space of its file system.
+    /// Free space on the file system.
     pub free_bytes: u64,
-    /// The bytes of each open replica, without segments that are only in the tier.
+    /// Size in bytes of each open replica, excluding segments that are only in the tier.
     pub sizes: BTreeMap<PartitionKey, u64>,
 }
 
@@ -75,7 +75,8 @@ impl ReplicaService for ReplicaServer {
 }
 
 impl RemoteBrokers<'_> {
-    /// The data directory of every broker, by id; `None` for one that does not respond.
+    /// Describes every broker's data directory, sorted by id; `None` for a broker that does not
+    /// respond.
     pub(crate) async fn all_log_dirs(self, local: LogDir) -> Vec<(BrokerId, Option<LogDir>)> {
         let call = |channel, request| async move {
             let client = ReplicaServiceClient::new(channel);
@@ -101,7 +102,7 @@ impl RemoteBrokers<'_> {
         dirs
     }
 
-    /// The producers that another broker's replica knows; `None` if it does not respond with them.
+    /// Returns the producers known to another broker's replica, or `None` if the request fails.
     pub(crate) async fn remote_producers(
         self,
         broker: BrokerId,

@@ -1,4 +1,5 @@
-//! What this broker's followers need of their leaders. Storage threads say it, a task for each leader's broker passes it on.
+//! The pending fetches of this broker's followers. Storage threads submit them, and one task per
+//! leader sends them.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use headwater_log::PartitionKey;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
-/// What followers need, by the brokers that lead.
+/// The followers' fetches, by leader.
 #[derive(Default)]
 pub struct Fetches {
     leaders: Mutex<HashMap<BrokerId, Arc<Lane>>>,
@@ -18,7 +19,7 @@ pub struct Fetches {
 }
 
 impl Fetches {
-    /// What a follower needs from now on, and how far it has got.
+    /// Sets a follower's current fetch, which includes its progress.
     pub fn ask(&self, leader: BrokerId, key: PartitionKey, fetch: Fetch) {
         let mut leaders = self.leaders.lock();
         let lane = leaders.entry(leader).or_insert_with(|| {
@@ -28,27 +29,27 @@ impl Fetches {
         lane.ask(key, fetch);
     }
 
-    /// Nobody here follows that broker in the partition any more.
+    /// Stops following `leader` in this partition.
     pub fn forget(&self, leader: BrokerId, key: PartitionKey) {
         if let Some(lane) = self.leaders.lock().get(&leader) {
             lane.state.lock().partitions.remove(&key);
         }
     }
 
-    /// All brokers that were followed so far.
+    /// Returns all leaders that have been followed so far.
     pub(crate) fn leaders(&self) -> Vec<(BrokerId, Arc<Lane>)> {
         let leaders = self.leaders.lock();
         let all = leaders.iter();
         all.map(|(leader, lane)| (*leader, lane.clone())).collect()
     }
 
-    /// Tells when another one is followed.
+    /// Subscribes to the addition of leaders.
     pub(crate) fn watch_leaders(&self) -> watch::Receiver<()> {
         self.added.subscribe()
     }
 }
 
-/// What one leader's broker has to be told.
+/// The fetches to send to one leader.
 #[derive(Default)]
 pub(crate) struct Lane {
     state: Mutex<State>,
@@ -58,26 +59,26 @@ pub(crate) struct Lane {
 #[derive(Default)]
 struct State {
     partitions: HashMap<PartitionKey, Wanted>,
-    /// Partitions of which the leader does not know the newest.
+    /// Partitions whose latest fetch has not been sent.
     unsaid: VecDeque<PartitionKey>,
-    /// When partitions were answered that have not asked for anything else since.
+    /// The response times of partitions that have made no new request since.
     answered: HashMap<PartitionKey, Instant>,
 }
 
 struct Wanted {
     fetch: Fetch,
-    /// What the leader knows; `None` if it has to be asked again.
+    /// The fetch last sent to the leader; `None` if it must be sent again.
     said: Option<Fetch>,
-    /// Stands in `unsaid`.
+    /// Whether the partition is listed in `unsent`.
     is_unsaid: bool,
 }
 
-/// What is to be said of a partition.
+/// A partition's entry in a replication request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Said {
     pub(crate) key: PartitionKey,
     pub(crate) fetch: Fetch,
-    /// It needs records, and does not only say how far it has stored what it has.
+    /// Whether it requests records, rather than only reporting how far the follower has stored.
     pub(crate) asks: bool,
 }
 
@@ -100,7 +101,7 @@ impl Lane {
         self.news.notify_one();
     }
 
-    /// A new stream knows nothing: everything has to be said again.
+    /// Marks all fetches as unsent, because a new stream has no state.
     pub(crate) fn begin(&self) {
         let mut state = self.state.lock();
         let state = &mut *state;
@@ -112,14 +113,14 @@ impl Lane {
         }
     }
 
-    /// Waits until a partition is followed.
+    /// Waits until at least one partition is followed.
     pub(crate) async fn is_wanted(&self) {
         while self.state.lock().partitions.is_empty() {
             self.news.notified().await;
         }
     }
 
-    /// What the leader does not know yet, of at most so many partitions and of at least one.
+    /// Waits for unsent updates, and returns at least one and at most `partitions_max`.
     pub(crate) async fn news(&self, partitions_max: usize) -> Vec<Said> {
         loop {
             let news = self.state.lock().take(partitions_max);
@@ -130,7 +131,8 @@ impl Lane {
         }
     }
 
-    /// The leader has answered what it was asked last. Whether anybody here still follows it there.
+    /// Records that the leader has responded to a partition's last fetch. Returns whether the
+    /// partition is still followed.
     pub(crate) fn answered(&self, key: PartitionKey) -> bool {
         let mut state = self.state.lock();
         let is_wanted = state.partitions.contains_key(&key);
@@ -140,7 +142,8 @@ impl Lane {
         is_wanted
     }
 
-    /// Asks again for those that were answered so long ago and need the same still: their replica could not take what came.
+    /// Resends the fetches that got a response at least `after` ago and are unchanged: their
+    /// replica could not append the records.
     pub(crate) fn ask_again(&self, after: Duration) {
         let mut state = self.state.lock();
         let state = &mut *state;

@@ -1,5 +1,6 @@
-//! In-sync sets that leaders ask the metadata for. One command carries those of all partitions that wait, and only one is
-//! under way: when many followers come back at once, that is a handful of commands.
+//! Batches the ISR changes that leaders propose. One command carries the changes of all waiting
+//! partitions, and only one is in flight, so many followers returning at once cause only a few
+//! commands.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use headwater_log::PartitionKey;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// What leaders of this broker have asked for and nobody has proposed yet.
+/// The ISR changes that local leaders have requested and that are not yet proposed.
 #[derive(Default)]
 pub struct InSyncProposals {
     waiting: Mutex<BTreeMap<PartitionKey, ProposedInSync>>,
@@ -19,13 +20,13 @@ pub struct InSyncProposals {
 }
 
 impl InSyncProposals {
-    /// A leader asks for another in-sync set, in place of what it asked for before.
+    /// Queues a leader's ISR change, replacing its previous one.
     pub fn propose(&self, key: PartitionKey, proposed: ProposedInSync) {
         self.waiting.lock().insert(key, proposed);
         self.news.notify_one();
     }
 
-    /// Waits for something to propose.
+    /// Waits for changes to propose.
     pub(crate) async fn next(&self, broker: BrokerId) -> ChangeInSync {
         loop {
             let changes = self.take();

@@ -1,4 +1,4 @@
-//! The data directory of the new broker: empty, then unfinished and marked so, then whole.
+//! The new broker's data directory, which goes from empty, to marked as unfinished, to complete.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -21,11 +21,11 @@ use crate::clock::boot_id;
 use crate::group::RESTORED;
 use crate::tier::metadata_head;
 
-/// It is there from the first to the last moment of a restore, and no broker starts beside it.
+/// Marker file that exists for the whole duration of a restore. No broker starts while it exists.
 const MARKER: &str = "unfinished-restore";
 const MARKER_NEW: &str = "unfinished-restore.new";
 
-/// What a restore makes, and makes anew if it is begun again.
+/// The entries that a restore creates. A restarted restore removes and recreates them.
 const MADE: [&str; 6] = [
     "metadata",
     "topics",
@@ -35,35 +35,34 @@ const MADE: [&str; 6] = [
     RESTORED,
 ];
 
-/// What may be in a directory that is empty: our lock, a marker without a name, and what new file systems have.
+/// Entries allowed in an otherwise empty directory: the lock file, a temporary marker, and
+/// `lost+found` of a new file system.
 const NOTHING: [&str; 3] = ["LOCK", MARKER_NEW, "lost+found"];
 
-/// Files of the log that are open at once while it is seeded; a seeding opens them one after the other.
+/// Size of the file cache during seeding, which opens files one at a time.
 const OPEN_FILES_MAX: usize = 16;
 
-/// What an unfinished restore was told.
+/// The parameters of an unfinished restore, stored in the marker file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Unfinished {
-    /// Where from.
+    /// The redacted URL of the source bucket.
     pub(super) from: String,
     /// The old cluster.
     pub(super) cluster: Uuid,
-    /// The new one.
+    /// The new cluster.
     pub(super) new_cluster: Uuid,
-    /// Take over the old one's objects.
+    /// Whether to adopt the old cluster's objects.
     pub(super) adopt: bool,
 }
 
-/// What is in a directory.
+/// The state of the target directory.
 #[derive(Debug)]
 pub(super) enum Contents {
-    /// Nothing.
     Empty,
-    /// A restore that was not finished.
     Unfinished(Unfinished),
 }
 
-/// Looks at the directory that is to be filled; refuses one that is anybody's.
+/// Inspects the target directory. Fails unless it is empty or holds an unfinished restore.
 pub(super) fn look(dir: &Path) -> anyhow::Result<Contents> {
     let shown = dir.display();
     if let Some(unfinished) = marker(dir)? {
@@ -71,7 +70,7 @@ pub(super) fn look(dir: &Path) -> anyhow::Result<Contents> {
     }
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Contents::Empty),
-        entries => entries.with_context(|| format!("looking at the data directory {shown}"))?,
+        entries => entries.with_context(|| format!("reading the data directory {shown}"))?,
     };
     for entry in entries {
         let name = entry
@@ -79,15 +78,15 @@ pub(super) fn look(dir: &Path) -> anyhow::Result<Contents> {
             .file_name();
         ensure!(
             NOTHING.iter().any(|known| name == *known),
-            "the data directory {shown} is not empty, {} is in it: name another with --data-dir; \
-             a restore never overwrites a broker",
+            "the data directory {shown} is not empty (it contains {}): choose another with \
+             --data-dir; a restore never overwrites a broker",
             name.display()
         );
     }
     Ok(Contents::Empty)
 }
 
-/// For a broker that is about to start.
+/// Fails if the directory holds an unfinished restore. Called at broker startup.
 pub(crate) fn check_finished(dir: &Path) -> anyhow::Result<()> {
     match marker(dir)? {
         None => Ok(()),
@@ -108,7 +107,8 @@ fn marker(dir: &Path) -> anyhow::Result<Option<Unfinished>> {
     };
     let read = serde_json::from_slice(&text).with_context(|| {
         format!(
-            "{} says that a restore was not finished, and cannot be read: remove the directory and start over",
+            "{} marks an unfinished restore, but cannot be read: remove the directory and start \
+             over",
             path.display()
         )
     });
@@ -116,7 +116,7 @@ fn marker(dir: &Path) -> anyhow::Result<Option<Unfinished>> {
 }
 
 impl Unfinished {
-    /// Whether the same is asked for.
+    /// Fails unless the new invocation requests the same restore.
     pub(super) fn check_same(&self, url: &str, options: &RestoreOptions) -> anyhow::Result<()> {
         let same = self.from == url
             && self.adopt == options.adopt
@@ -143,34 +143,34 @@ impl Unfinished {
     }
 }
 
-/// What the directory is filled with.
+/// The contents to write to the directory.
 pub(super) struct Plan {
     /// The new cluster.
     pub(super) cluster: ClusterId,
-    /// The old one, if its objects are taken over.
+    /// The old cluster, if its objects are adopted.
     pub(super) adopted: Option<ClusterId>,
-    /// Ids of producers below are never handed out.
+    /// Producer ids below this are never allocated.
     pub(super) next_producer: ProducerId,
-    /// What consumer groups had committed.
+    /// The committed offsets of consumer groups.
     pub(super) groups: Vec<GroupOffsets>,
     /// The old cluster's image.
     pub(super) image: Image,
     /// Heads under the new cluster's prefix.
     pub(super) heads: Vec<(PartitionKey, Head)>,
-    /// What each partition's log begins with.
+    /// The initial state of each partition's log.
     pub(super) seeds: Vec<(PartitionKey, LogSeed)>,
 }
 
-/// A directory that is marked as unfinished, and locked.
+/// A locked directory that is marked as unfinished.
 pub(super) struct Directory {
     disk: Arc<dyn Disk>,
 }
 
-/// Marks the directory, durably, and removes what an unfinished restore has left.
+/// Durably marks the directory as unfinished, and removes the leftovers of an earlier attempt.
 pub(super) fn begin(dir: &Path, unfinished: &Unfinished) -> anyhow::Result<Directory> {
     let shown = dir.display();
     let disk = OsDisk::open(dir).with_context(|| format!("opening the data directory {shown}"))?;
-    // Now that nobody else can: it may have come to be somebody's.
+    // Check again under the lock: another process may have started using the directory.
     look(dir)?;
     let marked = mark(&disk, unfinished);
     marked.with_context(|| format!("writing {MARKER} in {shown}"))?;
@@ -205,14 +205,14 @@ fn remove(path: &Path) -> io::Result<()> {
 }
 
 impl Directory {
-    /// Fills it, with the metadata last, and takes the mark away. Blocking.
+    /// Fills the directory, metadata last, and removes the marker. Blocking.
     pub(super) fn fill(self, plan: Plan, stop_before: Option<Step>) -> anyhow::Result<()> {
         let disk = self.disk;
         let mut identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
         identity.form(plan.cluster)?;
-        // The broker deals them out to as many shards as it has.
+        // One shard is enough: the broker redistributes the marks to its own shards.
         let marks = Arc::new(MarkStore::open(disk.clone(), 1)?);
-        // Nothing is written to it: all is synced at once.
+        // The journal stays unused: everything is synced directly.
         let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 0)?;
         let env = LogEnv {
             disk: disk.clone(),
@@ -232,7 +232,7 @@ impl Directory {
         for (key, head) in plan.heads {
             ensure!(
                 image.set_tier_head(key, metadata_head(head)),
-                "the newest manifest of {key:?} cannot be a head: {head:?}"
+                "the newest manifest of {key:?} is not a valid head: {head:?}"
             );
         }
         if let Some(cluster) = plan.adopted {
@@ -264,7 +264,7 @@ mod tests {
         assert!(matches!(look(dir.path()), Ok(Contents::Empty)));
         fs::write(dir.path().join("note.txt"), "").unwrap();
         let error = look(dir.path()).unwrap_err().to_string();
-        assert!(error.contains("note.txt is in it"), "{error}");
+        assert!(error.contains("it contains note.txt"), "{error}");
     }
 
     #[test]

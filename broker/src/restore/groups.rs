@@ -1,4 +1,4 @@
-//! The places of consumer groups, as far as records were restored.
+//! Restores the committed offsets of consumer groups, capped at the end of the restored records.
 
 use std::collections::BTreeMap;
 
@@ -12,14 +12,14 @@ use headwater_tier::{Tier, bucket};
 use super::partition::Survey;
 use super::{LoweredOffset, UnreadObject};
 
-/// What groups had committed.
+/// The restored committed offsets.
 #[derive(Default)]
 pub(super) struct Groups {
-    /// None lies behind the end of its partition.
+    /// No offset is past the end of its partition.
     pub(super) offsets: Vec<GroupOffsets>,
-    /// Those that did.
+    /// The offsets that were past the end and were lowered.
     pub(super) lowered: Vec<LoweredOffset>,
-    /// Objects that could not be read and that an older one stood in for.
+    /// Unreadable objects for which an older version was used.
     pub(super) unread: Vec<UnreadObject>,
 }
 
@@ -46,7 +46,7 @@ impl Groups {
         let ends = surveys.iter().map(|survey| (survey.key, survey.seed.end));
         let ends: BTreeMap<PartitionKey, _> = ends.collect();
         for GroupOffsets { key, offsets } in &mut groups.offsets {
-            // Of a topic that was not restored there is no place.
+            // Drop the offsets of topics that were not restored.
             offsets.retain(|(partition, _)| ends.contains_key(partition));
             for (partition, committed) in offsets {
                 let end = ends[partition];

@@ -1,4 +1,5 @@
-//! What keeps the old cluster from deleting what the new one names: a fence if its objects are taken over, else a hold.
+//! Stops the old cluster from deleting objects that the new one references: with a fence if they
+//! are adopted, otherwise with a hold.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,27 +13,27 @@ use uuid::Uuid;
 use super::directory::{self, Directory};
 use super::{Looked, Progress, Restore, Step, release};
 
-/// Whoever has adopted a cluster may have been adopted in turn; so many times at most.
+/// Maximum length of the chain of adoptions to follow: an adopter may itself have been adopted.
 const ADOPTIONS_FOLLOWED_MAX: usize = 64;
 
-/// How long a store may take to list a hold that was put.
+/// Maximum time for a new hold to appear in the store's listing.
 const LISTED_WITHIN: Duration = Duration::from_secs(60);
 
-/// Between two looks whether it does.
+/// Interval between checks of the listing.
 const LISTED_PAUSE: Duration = Duration::from_millis(500);
 
-/// A bucket that was looked through while nobody deletes what was found.
+/// A bucket scan whose objects are protected from deletion.
 pub(super) struct Kept {
     /// The new broker's directory, marked as unfinished.
     pub(super) directory: Directory,
-    /// What was found.
     pub(super) looked: Looked,
-    /// Clusters that delete nothing while the new one's hold is there.
+    /// Clusters that delete nothing while the new cluster's hold exists.
     pub(super) holds: Vec<Uuid>,
 }
 
 impl Restore {
-    /// Puts the fence, waits until the old cluster has certainly seen it or stopped, and looks.
+    /// Writes the fence, waits until the old cluster must have seen it or stopped, and scans the
+    /// bucket.
     pub(super) async fn take_over(&self, depth: Depth) -> anyhow::Result<Kept> {
         let looked = self.look(None).await?;
         self.check_may_adopt(&looked).await?;
@@ -45,7 +46,7 @@ impl Restore {
             }
             put => put.with_context(|| format!("fencing cluster {cluster}"))?,
         }
-        // Who holds looks for a fence behind that: one of us has seen the other.
+        // A holder checks for a fence after writing its hold, so at least one side sees the other.
         self.check_unheld().await?;
         let holds = self.hold_all(&looked).await?;
         self.wait_behind_fence().await;
@@ -57,7 +58,7 @@ impl Restore {
         })
     }
 
-    /// Puts a hold in front of the old cluster's objects, and looks.
+    /// Places a hold on the old cluster's objects and scans the bucket.
     pub(super) async fn keep_beside(&self, depth: Depth) -> anyhow::Result<Kept> {
         let directory = directory::begin(&self.options.data_dir, &self.unfinished())?;
         self.stop(Step::Hold)?;
@@ -67,13 +68,14 @@ impl Restore {
             self.new
                 .release_hold(cluster, self.new.cluster())
                 .await
-                .with_context(|| format!("taking the hold on cluster {cluster} away"))?;
+                .with_context(|| format!("releasing the hold on cluster {cluster}"))?;
             bail!("cluster {cluster} was adopted by cluster {by}: restore that one");
         }
         let mut holds = BTreeSet::from([cluster]);
         loop {
             let looked = self.look(Some(depth)).await?;
-            // Objects of yet another cluster, that the old one was restored from, were not held while they were looked at.
+            // If the old cluster was itself restored, the scan may reference a third cluster's
+            // objects that were not yet held. Then scan again.
             let before = holds.len();
             holds.extend(self.hold_all(&looked).await?);
             if holds.len() == before {
@@ -86,7 +88,7 @@ impl Restore {
         }
     }
 
-    /// Whether the old cluster's objects can be the new one's.
+    /// Checks that the old cluster's objects can be adopted.
     pub(super) async fn check_may_adopt(&self, looked: &Looked) -> anyhow::Result<()> {
         if let Some(object) = looked.unsound() {
             bail!(
@@ -99,11 +101,12 @@ impl Restore {
         self.check_unheld().await
     }
 
-    /// Whoever takes the old cluster's objects over deletes them, and others name them.
+    /// Fails if another cluster holds the objects: the adopter would delete objects that the holder
+    /// references.
     async fn check_unheld(&self) -> anyhow::Result<()> {
         let (old, own) = (self.old.cluster(), self.new.cluster().to_string());
         let holds = self.old.holds(old).await;
-        let holds = holds.with_context(|| format!("looking for holds on cluster {old}"))?;
+        let holds = holds.with_context(|| format!("listing the holds on cluster {old}"))?;
         let others: Vec<String> = holds
             .into_iter()
             .map(|hold| hold.holder)
@@ -123,7 +126,8 @@ impl Restore {
         Ok(())
     }
 
-    /// Holds the objects that were found of everybody who may delete them; whom.
+    /// Places a hold on every cluster that could delete the scanned objects, and returns those
+    /// clusters.
     async fn hold_all(&self, looked: &Looked) -> anyhow::Result<BTreeSet<Uuid>> {
         let mut held = BTreeSet::new();
         for origin in looked.origins() {
@@ -137,13 +141,13 @@ impl Restore {
         Ok(held)
     }
 
-    /// Who deletes objects of a cluster: it, or whoever has adopted it. Behind a fence that cannot be read nobody is known
-    /// to.
+    /// Returns the cluster that may delete `origin`'s objects: itself, or its last adopter. Returns
+    /// `None` if a fence is unreadable.
     async fn who_deletes(&self, origin: Uuid) -> anyhow::Result<Option<Uuid>> {
         let mut cluster = origin;
         for _ in 0..ADOPTIONS_FOLLOWED_MAX {
             let fenced_by = self.old.fenced_by(cluster).await;
-            match fenced_by.with_context(|| format!("looking for a fence of cluster {cluster}"))? {
+            match fenced_by.with_context(|| format!("checking for a fence on cluster {cluster}"))? {
                 None => return Ok(Some(cluster)),
                 Some(by) => match by.parse() {
                     Ok(by) => cluster = by,
@@ -151,19 +155,20 @@ impl Restore {
                 },
             }
         }
-        bail!("cluster {origin} was adopted, and its adopter too, and so on without an end")
+        bail!("the chain of adoptions that starts at cluster {origin} is too long or cyclic")
     }
 
-    /// Puts a hold, and waits until a listing shows it: the old cluster looks for it by one.
+    /// Writes a hold and waits until it appears in a listing, which is how the old cluster finds
+    /// it.
     async fn hold(&self, cluster: Uuid) -> anyhow::Result<()> {
-        let doing = || format!("putting a hold on the objects of cluster {cluster}");
+        let doing = || format!("placing a hold on the objects of cluster {cluster}");
         self.new.put_hold(cluster).await.with_context(doing)?;
         let end = Instant::now() + LISTED_WITHIN;
         while !self.new.is_hold_listed(cluster).await.with_context(doing)? {
             ensure!(
                 Instant::now() < end,
-                "the store does not list the hold on cluster {cluster}, {} s after it was put: that cluster would not \
-                 see it either; run the same command again later",
+                "the store does not list the hold on cluster {cluster} {} s after it was \
+                 written, so that cluster would not see it; run the same command again later",
                 LISTED_WITHIN.as_secs()
             );
             tokio::time::sleep(LISTED_PAUSE).await;

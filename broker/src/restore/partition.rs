@@ -1,4 +1,4 @@
-//! What the tier holds of one partition, and what its log begins with.
+//! Scans one partition in the tier and builds the seed for its log.
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;
@@ -16,19 +16,20 @@ use uuid::Uuid;
 
 use super::{Committed, OnProgress, PartitionReport, ProblemReport, Progress};
 
-/// Objects of one partition that are looked at at once.
+/// Number of objects per partition that are checked concurrently.
 const OBJECTS_AT_ONCE: usize = 8;
 
-/// Objects, from the newest back, in which a producer snapshot is looked for. Without one their batches are read.
+/// Number of newest objects whose footers are searched for a producer snapshot. If there is none,
+/// their batches are read.
 const FOOTERS_LOOKED_AT: usize = 4;
 
-/// Problems of one partition that are listed; all are counted.
+/// Maximum problems listed per partition. All are counted.
 const PROBLEMS_MAX: usize = 100;
 
-/// Bytes of batches that are read at once for the producer state.
+/// Read size for rebuilding the producer state.
 const READ_BYTES: usize = 4 << 20;
 
-/// How far looking through the bucket is.
+/// Progress of the bucket scan.
 pub(super) struct Counters {
     now: Mutex<(usize, u64, u64)>,
     total: usize,
@@ -36,7 +37,6 @@ pub(super) struct Counters {
 }
 
 impl Counters {
-    /// Nothing is looked at yet.
     pub(super) fn new(total: usize, say: OnProgress) -> Counters {
         Counters {
             now: Mutex::default(),
@@ -59,24 +59,22 @@ impl Counters {
     }
 }
 
-/// What there is of a partition.
+/// The result of scanning one partition.
 pub(super) struct Survey {
-    /// The partition.
     pub(super) key: PartitionKey,
-    /// The manifest that counts, as the old cluster wrote it.
+    /// The newest readable manifest, as the old cluster wrote it.
     pub(super) manifest: Option<Manifest>,
-    /// What the new log begins with.
+    /// The initial state of the new log.
     pub(super) seed: LogSeed,
-    /// The clusters that wrote what the manifest names.
+    /// The clusters that wrote the objects referenced by the manifest.
     pub(super) origins: BTreeSet<Uuid>,
-    /// A manifest or page that is missing or damaged: not all is known that should count.
+    /// A missing or damaged manifest or page, which makes the set of live objects incomplete.
     pub(super) unsound: Option<String>,
-    /// For people.
     pub(super) report: PartitionReport,
 }
 
-/// Looks through what the tier holds of a partition; without a depth at manifests and pages only. Fails only if the
-/// store does not answer.
+/// Scans a partition in the tier. Without a `depth`, reads only manifests and pages. Fails only if
+/// a store request fails.
 pub(super) async fn survey(
     old: &Tier,
     key: PartitionKey,
@@ -102,10 +100,10 @@ pub(super) async fn survey(
     if let Some(head) = committed
         && newest < known
     {
-        // Behind the end of an older one, if there is any, nothing is known.
+        // Nothing is known after the end of the older manifest, if there is one.
         let from = found.as_ref().map_or(head.start, |manifest| manifest.end);
         let object = keys::manifest(old.cluster(), key, head.number);
-        let detail = "the partition's last known manifest is not there";
+        let detail = "the partition's last known manifest is missing";
         problems.manifest(
             object,
             ProblemKind::Missing,
@@ -115,7 +113,7 @@ pub(super) async fn survey(
     }
     let Some(manifest) = found else {
         counters.add(1, 0, 0);
-        // Offsets are never given out twice, where it is known which were.
+        // Never reuse offsets that are known to have been assigned.
         let start = committed.map_or(Offset::ZERO, |head| head.end);
         let seed = LogSeed {
             log_start: start,
@@ -170,7 +168,7 @@ pub(super) async fn survey(
     })
 }
 
-/// All entries that can be known, oldest first.
+/// Returns all readable entries, oldest first.
 async fn entries(
     old: &Tier,
     manifest: &Manifest,
@@ -196,8 +194,9 @@ async fn entries(
     Ok(entries)
 }
 
-/// The producer state at the end: the newest snapshot in a footer, and the batches behind it. What cannot be read of them
-/// is passed over: producers that wrote there are unknown, as after a long pause.
+/// Rebuilds the producer state at the end from the newest snapshot in a footer and the batches
+/// after it. Unreadable batches are skipped, so their producers become unknown, as if they had
+/// expired.
 async fn producers(
     old: &Tier,
     manifest: &Manifest,
@@ -239,7 +238,7 @@ async fn producers(
     Ok(Some(producers))
 }
 
-/// Whether an error says nothing of the object: the store did not answer.
+/// Returns whether the store request failed, so that the error says nothing about the object.
 fn is_of_the_store(error: &TierError) -> bool {
     matches!(error, TierError::Store(error) if error.kind != StoreErrorKind::NotFound)
 }

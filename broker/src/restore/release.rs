@@ -1,4 +1,5 @@
-//! Taking a hold away: the old cluster may delete again what only the new one names.
+//! Releases a hold, so that the old cluster may again delete objects that only the new cluster
+//! references.
 
 use std::path::{Path, PathBuf};
 
@@ -8,11 +9,11 @@ use uuid::Uuid;
 
 use super::{CACHE, RestoreOptions, open, quoted};
 
-/// Which hold to take away.
+/// Identifies the hold to release.
 pub struct ReleaseOptions {
-    /// Where the old cluster's objects are: its `tier.url`.
+    /// The old cluster's `tier.url`.
     pub from: String,
-    /// Directory with the credentials, as the setting `tier.credentials_dir`.
+    /// Directory with credential files, like the setting `tier.credentials_dir`.
     pub credentials_dir: Option<PathBuf>,
     /// The cluster whose objects are held.
     pub cluster: Uuid,
@@ -20,10 +21,10 @@ pub struct ReleaseOptions {
     pub holder: Uuid,
 }
 
-/// Takes a hold away. Must run within a Tokio runtime.
+/// Releases a hold. Must run within a Tokio runtime.
 ///
 /// # Errors
-/// When the store does not do as asked, or there is no such hold: the message says which there are.
+/// If a store request fails, or there is no such hold. The message then lists the existing holds.
 pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
     let ReleaseOptions {
         from,
@@ -34,7 +35,7 @@ pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
     let store = open(&from, credentials_dir.as_deref(), Path::new("")).await?;
     let tier = Tier::new(store, cluster, CACHE);
     let released = tier.release_hold(cluster, holder).await;
-    let released = released.with_context(|| format!("taking the hold of cluster {holder} away"))?;
+    let released = released.with_context(|| format!("releasing the hold of cluster {holder}"))?;
     if released {
         return Ok(());
     }
@@ -42,7 +43,7 @@ pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
     let holds = holds.with_context(|| format!("listing the holds on cluster {cluster}"))?;
     let holders: Vec<&str> = holds.iter().map(|hold| hold.holder.as_str()).collect();
     match holders.is_empty() {
-        true => bail!("nobody holds the objects of cluster {cluster}"),
+        true => bail!("there is no hold on the objects of cluster {cluster}"),
         false => bail!(
             "cluster {holder} does not hold the objects of cluster {cluster}; holders: {}",
             holders.join(", ")
@@ -50,7 +51,7 @@ pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
     }
 }
 
-/// The command that takes a hold away.
+/// Returns the command that releases a hold.
 pub(super) fn command(options: &RestoreOptions, cluster: Uuid, holder: &str) -> String {
     let mut command = format!("headwater tier release --from {}", quoted(&options.from));
     if let Some(dir) = &options.credentials_dir {

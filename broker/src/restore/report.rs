@@ -1,4 +1,4 @@
-//! What was restored, for people and programs.
+//! The report of a restore, for both text and JSON output.
 
 use std::collections::BTreeMap;
 
@@ -10,98 +10,95 @@ use super::Looked;
 use super::directory::Unfinished;
 use super::source::moment;
 
-/// What was restored, or would be.
+/// The result of a restore or a dry run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct RestoreReport {
-    /// Nothing was written.
+    /// If set, nothing was written.
     pub dry_run: bool,
-    /// Where from, without anything secret.
+    /// The source URL, with secrets redacted.
     pub from: String,
     /// The old cluster.
     pub cluster_id: Uuid,
-    /// The new one; another each time in a dry run.
+    /// The new cluster. Differs on every dry run.
     pub new_cluster_id: Uuid,
-    /// Whether the old cluster's objects are the new one's now.
+    /// Whether the new cluster now owns the old cluster's objects.
     pub adopted: bool,
-    /// Revision of the metadata snapshot that was used; absent: there was none, and topics are as their objects say.
+    /// Revision of the metadata snapshot used. Absent if there was none and the topics come from
+    /// their own objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_revision: Option<u64>,
-    /// When the store says that it was written, in RFC 3339.
+    /// The snapshot's modification time according to the store, in RFC 3339.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_time: Option<String>,
     /// The topics, by name.
     pub topics: Vec<TopicReport>,
-    /// Topics that a snapshot names and that were not restored.
+    /// Topics in the snapshot that were not restored.
     pub vanished_topics: Vec<VanishedTopic>,
-    /// Metadata snapshots and topic objects that could not be read, so that an older one counted.
+    /// Unreadable metadata snapshots and topic objects, for which an older version was used.
     pub unread_objects: Vec<UnreadObject>,
-    /// Consumer groups whose places were restored.
+    /// Number of consumer groups whose offsets were restored.
     pub groups: usize,
-    /// Places that lay behind what was restored, and begin at its end.
+    /// Committed offsets that were past the restored end and were lowered to it.
     pub lowered_offsets: Vec<LoweredOffset>,
-    /// Missing and damaged objects of all partitions.
+    /// Number of missing or damaged objects across all partitions.
     pub problems_total: u64,
-    /// Clusters that delete nothing from the tier as long as the new one may need it.
+    /// Clusters that delete nothing from the tier while the new cluster may need it.
     pub holds: Vec<HoldReport>,
     /// The command that starts the new broker.
     pub start_command: String,
 }
 
-/// A cluster whose objects the new one names, and holds.
+/// A cluster whose objects the new cluster references and holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct HoldReport {
-    /// It.
     pub cluster_id: Uuid,
-    /// The command that lets it delete again, once the new cluster is not needed any more.
+    /// The command that releases the hold, once the new cluster is no longer needed.
     pub release_command: String,
 }
 
-/// A topic.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TopicReport {
     /// `namespace/name`.
     pub topic: String,
-    /// Its id, the same as before.
+    /// Unchanged by the restore.
     pub topic_id: Uuid,
-    /// It was created or changed after the snapshot; its own object says how it is.
+    /// Whether the topic was created or changed after the snapshot, and so was read from its own
+    /// object.
     pub newer_than_snapshot: bool,
-    /// Its partitions, by number.
+    /// Ordered by partition number.
     pub partitions: Vec<PartitionReport>,
 }
 
-/// A partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PartitionReport {
-    /// Its number.
     pub partition: u32,
-    /// First offset that there is.
+    /// First available offset.
     pub log_start_offset: u64,
-    /// Offset behind the last: records from here on were never in the tier. New ones begin here.
+    /// Offset after the last restored record. Later records never reached the tier, and new ones
+    /// start here.
     pub end_offset: u64,
-    /// Segments in the tier.
+    /// Number of segments in the tier.
     pub objects: u64,
-    /// Their bytes of records.
+    /// Bytes of records in those segments.
     pub bytes: u64,
-    /// The tier reaches further than the snapshot knew.
+    /// Whether the tier extends further than the snapshot recorded.
     pub newer_than_snapshot: bool,
     /// Objects that are missing or damaged, at most 100.
     pub problems: Vec<ProblemReport>,
-    /// How many there are.
+    /// Total number of problems, including those not listed.
     pub problems_total: u64,
 }
 
 /// An object that is missing or damaged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ProblemReport {
-    /// Its key.
     pub object_key: String,
-    /// First offset that cannot be read for it.
+    /// First offset that is unreadable as a result.
     pub base_offset: u64,
-    /// Offset behind the last.
+    /// Offset after the last unreadable record.
     pub end_offset: u64,
     /// missing, length, checksum or unreadable.
     pub kind: &'static str,
-    /// In words.
     pub detail: String,
 }
 
@@ -110,33 +107,29 @@ pub struct ProblemReport {
 pub struct VanishedTopic {
     /// `namespace/name`.
     pub topic: String,
-    /// Its id.
     pub topic_id: Uuid,
-    /// Why.
     pub why: &'static str,
 }
 
-/// A place of a consumer group that was lowered.
+/// A committed offset of a consumer group that was lowered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LoweredOffset {
     /// `namespace/name`.
     pub group: String,
     /// `namespace/name`.
     pub topic: String,
-    /// The partition.
     pub partition: u32,
-    /// What the group had committed.
+    /// The offset that the group had committed.
     pub from_offset: u64,
-    /// The end of what was restored.
+    /// The end offset of the restored partition.
     pub to_offset: u64,
 }
 
-/// An object that says what there is and could not be read.
+/// A metadata object that could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct UnreadObject {
-    /// Its key.
     pub object: String,
-    /// What is wrong with it.
+    /// The reason why it is unreadable.
     pub why: String,
 }
 

@@ -1,4 +1,4 @@
-//! What a bucket says of a cluster: its newest snapshot, and topics that are newer.
+//! Reads a cluster's metadata from a bucket: its newest snapshot, and any newer topic objects.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,22 +13,24 @@ use uuid::Uuid;
 
 use super::{CACHE, Committed, UnreadObject, VanishedTopic};
 
-/// A cluster as its bucket describes it.
+/// A cluster's metadata as stored in its bucket.
 pub(super) struct Source {
-    /// The newest snapshot with the topics that are newer. As the old cluster's, with its heads.
+    /// The old cluster's image, including its heads: the newest snapshot merged with newer topic
+    /// objects.
     pub(super) image: Image,
-    /// Revision of the snapshot that was used, and when it was written, in milliseconds since the epoch.
+    /// Revision of the snapshot used, and its modification time in milliseconds since the Unix
+    /// epoch.
     pub(super) snapshot: Option<(u64, Option<i64>)>,
-    /// Names of topics that no snapshot has, or not as they were last.
+    /// Names of the topics that were created or changed after the snapshot.
     pub(super) newer: BTreeMap<TopicId, String>,
-    /// Topics of the snapshot that were deleted since.
+    /// Topics in the snapshot that have since been deleted.
     pub(super) vanished: Vec<VanishedTopic>,
-    /// Objects that could not be read and that an older one stood in for.
+    /// Unreadable objects for which an older version was used.
     pub(super) unread: Vec<UnreadObject>,
 }
 
-/// The cluster to restore. `asked` is by the user, `own` the new one of an unfinished restore, whose fence is no
-/// hindrance.
+/// Selects the cluster to restore. `requested_cluster` is the user's choice. `resumed_cluster` is
+/// the new cluster of an unfinished restore, whose own fence is ignored.
 pub(super) async fn choose(
     store: &Arc<dyn Store>,
     url: &str,
@@ -71,7 +73,7 @@ pub(super) async fn choose(
         (Some(one), None) => Ok(one.cluster),
         (None, _) => bail!("nothing in {url} can be restored:\n{}", list(&found)),
         (Some(_), Some(_)) => bail!(
-            "there are several clusters in {url}; say which with --cluster:\n{}",
+            "there are several clusters in {url}; choose one with --cluster:\n{}",
             list(&found)
         ),
     }
@@ -91,7 +93,7 @@ impl Found {
         Ok(Found {
             cluster,
             fenced_by: fenced_by
-                .with_context(|| format!("looking for a fence of cluster {cluster}"))?,
+                .with_context(|| format!("checking for a fence on cluster {cluster}"))?,
             source: Source::find(&**store, cluster).await?,
         })
     }
@@ -101,7 +103,7 @@ impl Found {
     }
 }
 
-/// One line for each.
+/// Formats one line per cluster.
 fn list(found: &[Found]) -> String {
     let line = |found: &Found| {
         let Found {
@@ -130,22 +132,22 @@ fn list(found: &[Found]) -> String {
     found.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
-/// In RFC 3339.
+/// Formats a time in RFC 3339.
 pub(crate) fn moment(ms: i64) -> String {
     let (seconds, nanos) = (ms.div_euclid(1_000), 0);
     prost_types::Timestamp { seconds, nanos }.to_string()
 }
 
 impl Source {
-    /// What there is of a cluster that has something.
+    /// Reads a cluster's metadata, and fails if there is none.
     pub(super) async fn read(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Source> {
         let source = Source::find(store, cluster).await?;
         source.with_context(|| {
-            format!("cluster {cluster} has no metadata snapshot and no topic any more")
+            format!("cluster {cluster} no longer has a metadata snapshot or a topic")
         })
     }
 
-    /// `None` if there is neither a snapshot nor a topic object that can be read.
+    /// Returns `None` if there is neither a readable snapshot nor a readable topic object.
     async fn find(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Option<Source>> {
         let reading = || format!("reading the metadata of cluster {cluster}");
         let mut unread = Vec::new();
@@ -176,7 +178,8 @@ impl Source {
                 (image, Some((snapshot.revision, written_ms)))
             }
             None => {
-                // The newest of them knows most of what is not a topic.
+                // Without a snapshot, the newest topic object has the most recent cluster-wide
+                // state.
                 let images = alone.iter().filter_map(|(_, image)| image.as_ref());
                 let Some(newest) = images.max_by_key(|image| image.revision()) else {
                     return Ok(None);
@@ -195,7 +198,7 @@ impl Source {
         Ok(Some(source))
     }
 
-    /// Takes over what topic objects know better than the snapshot.
+    /// Merges in the topic objects that are newer than the snapshot.
     fn take_newer(&mut self, alone: &[(Uuid, Option<Image>)]) {
         let revision = self.snapshot.map(|(revision, _)| revision);
         let mut newer: Vec<&Topic> = Vec::new();
@@ -203,12 +206,13 @@ impl Source {
             let topic = image
                 .as_ref()
                 .and_then(|image| image.topic_by_id(TopicId(*id)));
-            // Of the snapshot's revision or older: the snapshot knows it, or knows that it was deleted.
+            // Skip topics at or below the snapshot's revision: the snapshot has them, or knows that
+            // they were deleted.
             newer.extend(
                 topic.filter(|topic| revision.is_none_or(|known| topic.revision.0 > known)),
             );
         }
-        // Where two had one name, the later one has it.
+        // If two topics had the same name, the later one wins.
         newer.sort_by_key(|topic| topic.revision);
         for topic in newer {
             let head_of = |index: usize| {
@@ -218,7 +222,8 @@ impl Source {
             let mut topic = topic.clone();
             for (index, partition) in topic.partitions.iter_mut().enumerate() {
                 let known = head_of(index);
-                // The snapshot may be later for what is no change of the topic.
+                // The snapshot may have a newer head, because a head commit does not change the
+                // topic's revision.
                 if partition.tier.map(|head| head.number) < known.map(|head| head.number) {
                     partition.tier = known;
                 }
@@ -233,7 +238,8 @@ impl Source {
             }
             self.newer.insert(topic.id, topic.name.to_string());
         }
-        // Every topic's object is written before a snapshot that has it, and goes last when it is deleted.
+        // A topic's object is written before any snapshot that contains the topic, and is the last
+        // to be deleted. A missing object thus means a deleted topic.
         let gone = self
             .image
             .topics()
@@ -251,7 +257,7 @@ impl Source {
         }
     }
 
-    /// Every partition with the name of its topic, and the head that is known of it.
+    /// Returns every partition with its topic's name and its last known head.
     pub(super) fn partitions(&self) -> Vec<(String, PartitionKey, Committed)> {
         let partitions = self.image.topics().flat_map(|topic| {
             topic.partitions.iter().zip(0..).map(|(partition, index)| {
@@ -277,7 +283,7 @@ fn decode(snapshot: &Snapshot, cluster: Uuid) -> anyhow::Result<Image> {
     let of = image.cluster().map(|formed| formed.id);
     ensure!(
         of == Some(ClusterId(cluster)),
-        "the metadata in the bucket of cluster {cluster} is another cluster's"
+        "the metadata stored for cluster {cluster} belongs to another cluster"
     );
     Ok(image)
 }

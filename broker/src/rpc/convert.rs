@@ -5,7 +5,7 @@ use headwater_record::{Header, Offset, Record, StoredRecord};
 
 use crate::partition::read::Position;
 
-/// A position for a client that has to look it up elsewhere.
+/// Converts a position that another broker has to resolve.
 pub(crate) fn position_to_wire(position: Position) -> v1::Position {
     use v1::position::Position as Wire;
     let position = match position {
@@ -20,7 +20,8 @@ pub(crate) fn position_to_wire(position: Position) -> v1::Position {
     }
 }
 
-/// A record that another broker has read. The limits for produced records do not apply: batches can exceed them.
+/// Converts a record fetched from another broker. The limits for produced records do not apply:
+/// batches can exceed them.
 pub(crate) fn stored_record(wire: v1::Record) -> StoredRecord {
     let headers = wire.headers.into_iter().map(|header| Header {
         name: header.name,

@@ -1,5 +1,5 @@
-//! Errors on the wire: a `google.rpc` status with details for a whole call, the same facts in a
-//! message for one entry of a call.
+//! Converts errors for the wire: a `google.rpc` status with details for a whole call, and a message
+//! with the same details for one entry.
 
 use std::collections::HashMap;
 
@@ -10,7 +10,7 @@ use tonic_types::{ErrorDetails, StatusExt};
 
 use crate::error::BrokerError;
 
-/// `ErrorInfo.domain` of everything that we say.
+/// The `ErrorInfo.domain` of all our errors.
 const DOMAIN: &str = "headwater.dev";
 
 fn code(reason: Reason) -> Code {
@@ -40,7 +40,7 @@ fn facts(error: &BrokerError) -> HashMap<String, String> {
         .collect()
 }
 
-/// The error of a whole call.
+/// Converts the error of a whole call.
 pub(crate) fn status(error: &BrokerError) -> Status {
     let reason = error.reason();
     let mut details = ErrorDetails::new();
@@ -54,13 +54,13 @@ pub(crate) fn status(error: &BrokerError) -> Status {
     Status::with_error_details(code(reason), error.message(), details)
 }
 
-/// An error that has no more to say than its reason.
+/// Builds a status that has a reason and no further details.
 pub(crate) fn refused(reason: Reason, message: impl Into<String>) -> Status {
     let details = ErrorDetails::with_error_info(reason.name(), DOMAIN, HashMap::new());
     Status::with_error_details(code(reason), message, details)
 }
 
-/// What is wrong with a request that could not be decoded, with its reason.
+/// Adds a reason to the status of a request that could not be decoded.
 pub(crate) fn of_request(status: Status) -> Status {
     let reason = match status.code() {
         Code::OutOfRange => Reason::RequestTooLarge,
@@ -77,7 +77,7 @@ pub(crate) fn of_request(status: Status) -> Status {
     )
 }
 
-/// The error of one entry.
+/// Converts the error of one entry.
 pub(crate) fn entry(error: &BrokerError) -> v1::Error {
     let reason = error.reason();
     let mut metadata = facts(error);
@@ -112,11 +112,11 @@ mod tests {
             let again = match reason.again() {
                 Again::No => "no",
                 Again::Soon => "yes",
-                Again::Later => "after making room",
+                Again::Later => "after freeing capacity",
                 Again::After(what) => what,
             };
             let (name, means) = (reason.name(), reason.means());
-            // In the notation of the gRPC documentation.
+            // Format the code as in the gRPC documentation.
             let code = format!("{:?}", code(*reason));
             let words = code.char_indices().map(|(at, c)| match c {
                 'A'..='Z' if at > 0 => format!("_{c}"),

@@ -1,4 +1,5 @@
-//! Services between brokers whose calls carry batches, without the generated servers, which would copy them.
+//! Serves inter-broker services that carry batches without the generated servers, which would copy
+//! them.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -12,19 +13,19 @@ use tonic::body::Body;
 use tonic::server::NamedService;
 use tonic::{Response, Status};
 
-/// What a service answers.
+/// A gRPC service that handles raw HTTP requests.
 pub(crate) trait Calls: Clone + Send + 'static {
     /// The service's full name.
     const NAME: &'static str;
 
-    /// Answers one call.
+    /// Handles one call.
     fn answer(
         self,
         request: http::Request<Body>,
     ) -> impl Future<Output = http::Response<Body>> + Send;
 }
 
-/// Serves such calls.
+/// Adapts a [`RawService`] to `tower`.
 #[derive(Clone)]
 pub(crate) struct Uncopied<C>(pub(crate) C);
 
@@ -46,7 +47,7 @@ impl<C: Calls> tower::Service<http::Request<Body>> for Uncopied<C> {
     }
 }
 
-/// What a call answers, with batches that are not copied.
+/// Builds the HTTP response of a call, without copying batches.
 pub(crate) fn answer<S, M>(response: Result<Response<S>, Status>) -> http::Response<Body>
 where
     S: Stream<Item = Result<M, Status>> + Send + Unpin + 'static,

@@ -1,5 +1,5 @@
-//! Stops a broker that `headwater quorum recover` has given up. Such brokers can be a majority of the old quorum, and would
-//! otherwise serve clients as a second cluster.
+//! Stops a broker that `headwater quorum recover` has retired. Such brokers can be a majority of
+//! the old quorum, and would otherwise serve clients as a second cluster.
 
 use futures::future::join_all;
 use headwater_core::ids::{BrokerId, ClusterId};
@@ -11,7 +11,7 @@ use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
 use crate::storage::Storage;
 
-/// Polls fenced brokers, because the survivor of a recovery is silent in the old quorum.
+/// Polls the fenced brokers, because the survivor of a recovery appears fenced in the old quorum.
 pub(super) async fn stop_if_abandoned(
     cluster: ClusterId,
     metadata: &MetadataHandle,
@@ -27,7 +27,8 @@ pub(super) async fn stop_if_abandoned(
             .collect();
         drop(image);
         let is_retired = join_all(checks).await.contains(&Some(true));
-        // After a decommission this broker's own metadata has the retirement too, at most an interval later.
+        // After a normal decommission, this broker's own metadata shows the retirement within one
+        // interval.
         tokio::time::sleep(RETIREMENT_CHECK_INTERVAL).await;
         if is_retired && !metadata.image().is_retired(own) {
             return storage.give_up(

@@ -1,4 +1,4 @@
-//! How a broker comes back that the quorum had given up.
+//! Unfences this broker after the quorum has fenced it.
 
 use std::sync::Arc;
 
@@ -10,8 +10,8 @@ use crate::limits::FENCED_LOOK_INTERVAL;
 use crate::metadata::MetadataHandle;
 use crate::storage::Storage;
 
-/// Asks to lead and be in sync again whenever the metadata says that this broker is fenced: after each start, and after
-/// each time in which the quorum did not hear it. Says so where it never may.
+/// Requests unfencing whenever the metadata shows this broker as fenced: after each start, and
+/// after each lost session. Reports it if the broker was retired.
 pub(super) async fn run(
     metadata: MetadataHandle,
     storage: Arc<Storage>,
@@ -28,7 +28,7 @@ pub(super) async fn run(
         if let Some(retired) = metadata.retired() {
             tracing::warn!(
                 reason = retired,
-                "this broker is not needed any more; stop it"
+                "this broker is no longer needed; stop it"
             );
             readiness.send_replace(Readiness::NotReady(retired));
             return;
@@ -44,7 +44,7 @@ pub(super) async fn run(
         if !own.fenced {
             continue;
         }
-        // Only who has its partitions open can be of use.
+        // Only a broker whose partitions are open can lead or rejoin the ISR.
         metadata.carried_out().await;
         let back = Command::UnfenceBroker(own.peer());
         match metadata.propose(back).await {

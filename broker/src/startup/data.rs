@@ -1,4 +1,4 @@
-//! From a data directory to everything that stands on it.
+//! Opens a data directory and everything that depends on it.
 
 #[cfg(test)]
 mod tests;
@@ -39,7 +39,7 @@ use crate::replication::{Fetches, InSyncProposals};
 use crate::session::Session;
 use crate::storage::Storage;
 
-/// What stands on an opened data directory.
+/// The components of an opened data directory.
 pub(super) struct Data {
     pub(super) identity: Identity,
     pub(super) ids: BrokerIdentity,
@@ -60,14 +60,14 @@ impl Data {
     }
 }
 
-/// What replicas here ask of other brokers and of the metadata.
+/// The queues of local replicas' requests to other brokers and to the metadata.
 #[derive(Default)]
 pub(super) struct Replication {
     pub(super) fetches: Arc<Fetches>,
     pub(super) in_sync: Arc<InSyncProposals>,
 }
 
-/// Descriptors that this process may have: as many as the system allows, from here on.
+/// Raises the file descriptor limit to the system's maximum, and returns it.
 fn descriptors() -> usize {
     let mut limit = getrlimit(Resource::Nofile);
     if limit.current != limit.maximum {
@@ -82,7 +82,8 @@ fn descriptors() -> usize {
     })
 }
 
-/// Opens the journals, which writes what they hold to the logs: with the guard's reserve, if there is no other room.
+/// Opens the journals, which replays them into the logs. Uses the disk guard's reserve if the disk
+/// is full.
 fn open_journal(
     settings: &Settings,
     disk: &Arc<dyn Disk>,
@@ -99,7 +100,7 @@ fn open_journal(
     );
     let limits = JournalLimits {
         block_bytes,
-        // A part of what there is: connections and readers need theirs.
+        // Use only part of the limit: connections and readers need descriptors too.
         files_max: (descriptors() / 4 / shards).clamp(JOURNAL_FILES_MIN, JOURNAL_FILES_MAX),
     };
     let open = || Journal::open(disk.clone(), marks, shards, limits, rand::random());
@@ -116,7 +117,7 @@ fn open_journal(
         frames_lost,
     } = report;
     if 0 < frames {
-        tracing::info!(frames, bytes, "the journal was written to the logs");
+        tracing::info!(frames, bytes, "replayed the journal into the logs");
     }
     if 0 < frames_lost {
         findings.add(Finding::new(
@@ -147,8 +148,8 @@ pub(super) fn open(
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref());
         match causes.any(is_full) {
             true => error.context(format!(
-                "the disk of the data directory {} is full, and a start has to write: grow the \
-                 volume, or remove unrelated files, and start again; nothing is lost",
+                "the disk of the data directory {} is full, and startup must write to it: grow \
+                 the volume, or remove unrelated files, and start again; nothing is lost",
                 settings.data_dir.display()
             )),
             false => error,
@@ -199,7 +200,7 @@ fn open_all(
         &findings,
     )?;
     if tier.is_some() {
-        // What the tier needs of the metadata is newer than clusters of the first release.
+        // The tier needs a higher feature level than clusters of the first release have.
         let level = TIER_LEVEL;
         metadata.propose(Command::RaiseFeatureLevel { level })?;
     }
@@ -213,8 +214,8 @@ fn open_all(
         findings.add(Finding::new(
             FindingReason::SyncMarksMissing,
             data_dir.to_string(),
-            "the directory marks was gone; every log counts as synced to its end, and lost \
-             records at the end cannot be detected",
+            "the `marks` directory was missing; every log is treated as synced to its end, and \
+             lost records at the end cannot be detected",
         ));
     }
     let files = Arc::new(FileCache::new(settings.storage.open_files_max));
@@ -246,7 +247,7 @@ fn open_all(
     for name in quarantined(&*disk)? {
         let remedy =
             format!("inspect quarantine/{name} in the data directory; the broker never deletes it");
-        let message = "a topic directory that the metadata does not know was set aside";
+        let message = "a topic directory that is not in the metadata was moved to quarantine";
         let quarantined = Finding::new(FindingReason::Quarantined, name, message);
         findings.add(quarantined.with_remedy(remedy));
     }
@@ -284,11 +285,12 @@ fn open_all(
     let started = Instant::now();
     reconciler.carry_out(image, found.clean);
     reconciler.open_removed(found.clean)?;
-    // A partition that could not be opened still needs to know that its mark may be lost.
+    // Keep the marks unsettled for a partition that could not be opened: it must still learn that
+    // its mark may be lost.
     if reconciler.unopened.is_empty() {
         marks.settle()?;
     }
-    // Only now, with what was found acted upon, may it be forgotten.
+    // The previous run's state may be cleared only now that it has been acted on.
     identity.confirm(incarnation, broker_id)?;
     let (partitions, elapsed_ms) = (registry.count(), started.elapsed().as_millis() as u64);
     tracing::info!(

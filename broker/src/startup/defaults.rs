@@ -1,5 +1,6 @@
-//! The cluster's topic defaults. They change only when a broker starts and every broker is configured with the same new
-//! values, so one wrong configuration cannot shorten the retention of all topics.
+//! The cluster's topic defaults. They change only when a broker starts and every broker is
+//! configured with the same new values, so one wrong configuration cannot shorten the retention of
+//! all topics.
 
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{
@@ -15,14 +16,15 @@ use crate::limits::{JOIN_RETRY, JOIN_TIMEOUT};
 use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
 
-/// Sets the defaults of a single broker, before retention first runs. Below feature level 3 the metadata keeps none.
+/// Sets the defaults of a single broker, before retention first runs. Below feature level 3 the
+/// metadata stores none.
 pub(super) fn set_if_alone(settings: &Settings, metadata: &mut Metadata) -> anyhow::Result<()> {
     let image = metadata.image();
     if image.feature_level() < GROUPS_LEVEL || image.brokers().count() > 1 {
         return Ok(());
     }
     match metadata.propose(Command::SetTopicDefaults(settings.topics.for_cluster())) {
-        // `topics.retention_bytes: 0` is valid in the settings, and not in a topic.
+        // `topics.retention_bytes: 0` is valid in the broker's settings, but not in a topic.
         Err(error) if is_refusal(&error) => {
             tracing::warn!(%error, "this broker's topic defaults apply only to itself");
             Ok(())
@@ -36,8 +38,9 @@ fn is_refusal(error: &anyhow::Error) -> bool {
         || matches!(error.downcast_ref(), Some(BrokerError::Metadata(_)))
 }
 
-/// Sets the defaults of several brokers if all of them have this broker's settings. Waits for unreachable brokers. Ends at
-/// the first one that differs, because that broker repeats the comparison when it restarts.
+/// Sets the defaults of a multi-broker cluster if all brokers have this broker's settings. Waits
+/// for unreachable brokers. Stops at the first one that differs, because that broker repeats the
+/// comparison when it restarts.
 pub(super) async fn set_if_unanimous(
     settings: &Settings,
     cluster: ClusterId,
@@ -76,7 +79,7 @@ pub(super) async fn set_if_unanimous(
     }
 }
 
-/// `None` if a broker did not respond.
+/// Whether all other brokers have the same defaults; `None` if one did not respond.
 async fn is_unanimous(
     cluster: ClusterId,
     metadata: &MetadataHandle,

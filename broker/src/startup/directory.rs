@@ -12,16 +12,16 @@ use uuid::Uuid;
 use crate::clock::boot_id;
 use crate::config::Settings;
 
-/// The data directory, locked, and who it is.
+/// The locked data directory and its identity.
 pub(super) struct Directory {
     pub(super) disk: Arc<dyn Disk>,
     pub(super) identity: Identity,
-    /// It holds nothing but its own UUID.
+    /// Whether it contains only its own UUID.
     pub(super) empty: bool,
 }
 
 impl Directory {
-    /// Changes the identity, on a thread that may wait for the disk.
+    /// Changes the identity on a blocking thread.
     pub(super) async fn change(
         mut self,
         change: impl FnOnce(&mut Identity) -> Result<(), MetadataError> + Send + 'static,
@@ -31,8 +31,8 @@ impl Directory {
         Ok(changed.await.context("writing the identity")??)
     }
 
-    /// Whether a process ended after a cluster took it in, and before it stored its id. A broker that forms a cluster makes
-    /// its own metadata before its first incarnation.
+    /// Whether a process exited after a cluster admitted it but before it stored its id. A broker
+    /// that forms a cluster creates its own metadata before its first incarnation.
     pub(super) fn has_unfinished_join(&self) -> bool {
         let identity = &self.identity;
         identity.cluster().is_some()
@@ -42,7 +42,7 @@ impl Directory {
     }
 }
 
-/// Locks the data directory and reads who it is; an empty one becomes somebody.
+/// Locks the data directory and reads its identity. An empty directory gets a new one.
 pub(super) fn identify(settings: &Settings) -> anyhow::Result<Directory> {
     let data_dir = settings.data_dir.display();
     let disk = OsDisk::open(&settings.data_dir)

@@ -1,4 +1,4 @@
-//! What opening the data directory tells the people who look after it.
+//! Findings raised when the data directory is opened.
 
 use headwater_core::metadata::{Durability, Image, MetadataReport, Opened, Topic};
 
@@ -15,7 +15,8 @@ pub(super) fn add_findings(
         findings.add(Finding::new(
             FindingReason::WasPoisoned,
             node_name,
-            format!("an earlier run could not sync ({reason}); the log was read again"),
+            format!("an fsync failed in an earlier run ({reason}); the log was read again from the \
+                 disk"),
         ));
     }
     if report.cut_nonzero_bytes > 0 || report.mark_slot_lost {
@@ -28,14 +29,15 @@ pub(super) fn add_findings(
             FindingReason::MetadataRecovered,
             node_name,
             format!(
-                "{cut_bytes} bytes of unacknowledged metadata were cut; mark slot lost: {mark_slot_lost}"
+                "{cut_bytes} bytes of unacknowledged metadata were truncated; sync mark slot \
+                 lost: {mark_slot_lost}"
             ),
         ));
     }
 }
 
-/// After the host went down without a clean stop, class `replicated` may have lost what it had acknowledged and not synced
-/// where no other broker has it. That is its bargain, but never a silent one.
+/// After an unclean host shutdown, durability `replicated` may have lost acknowledged but unsynced
+/// records that no other broker has. That is its trade-off, but the loss is never silent.
 pub(super) fn add_loss_finding(
     findings: &Findings,
     found: &Opened,
@@ -61,8 +63,9 @@ pub(super) fn add_loss_finding(
             FindingReason::DataLossPossible,
             names.join(", "),
             format!(
-                "the host went down without a clean stop; records of topics with durability \
-                 `replicated` that were acknowledged within {interval:?} before may be missing"
+                "the host went down without a clean shutdown; in topics with durability \
+                 `replicated`, records acknowledged in the last {interval:?} before that may be \
+                 missing"
             ),
         ));
     }

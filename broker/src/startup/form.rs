@@ -1,4 +1,4 @@
-//! Which cluster the data directory belongs to, and which broker of it this is.
+//! Establishes the data directory's cluster and this broker's id in it.
 
 use std::sync::{Arc, OnceLock};
 
@@ -24,18 +24,18 @@ use crate::net::{INTERNAL_LISTENER, Listeners};
 use crate::peer::{Peers, quorum_transport};
 use crate::session::Session;
 
-/// What a broker tells others of itself, and the way to them.
+/// This broker's addresses and its connections to other brokers.
 pub(super) struct Ways {
-    /// Where it is reached.
+    /// This broker's addresses.
     pub(super) listeners: Listeners,
-    /// The way to other brokers; `None` without an internal listener.
+    /// Connections to other brokers; `None` without an internal listener.
     pub(super) peers: Option<Arc<Peers>>,
-    /// Told as soon as others can be answered.
+    /// Set as soon as the quorum service can respond to other brokers.
     pub(super) metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
 impl Ways {
-    /// What makes a broker one of several; `None` without an internal listener.
+    /// Returns what a broker needs to be part of a quorum, or `None` without an internal listener.
     pub(super) fn membership(
         &self,
         registration: &RegisterBroker,
@@ -54,9 +54,10 @@ impl Ways {
 
 /// The metadata while the data directory is being opened.
 pub(super) enum Metadata {
-    /// Of a broker that is alone.
+    /// The local backend of a single broker.
     Alone(LocalBackend),
-    /// Of several, which decide together already. They may say that they do not know this broker any more.
+    /// An already running quorum member. The last field is set if the other brokers report that
+    /// this one is retired.
     Quorum(MetadataHandle, Undone, Arc<OnceLock<Retired>>),
 }
 
@@ -68,7 +69,7 @@ impl Metadata {
         }
     }
 
-    /// What opening it found.
+    /// Returns the report from opening the metadata.
     pub(super) fn report(&self) -> MetadataReport {
         match self {
             Metadata::Alone(alone) => *alone.report(),
@@ -76,8 +77,8 @@ impl Metadata {
         }
     }
 
-    /// Proposes a command that may be repeated, and waits for the decision: where several decide, for as long as there is
-    /// no quorum. Blocks.
+    /// Proposes an idempotent command and blocks until it is decided, retrying for as long as there
+    /// is no quorum.
     pub(super) fn propose<C: Answered + Clone>(&mut self, command: C) -> anyhow::Result<C::Answer> {
         let (metadata, retired) = match self {
             Metadata::Alone(alone) => return Ok(alone.propose(command)?),
@@ -89,9 +90,10 @@ impl Metadata {
                     if let Some(retired) = retired.get() {
                         return Err(retired.clone().into());
                     }
-                    tracing::info!(reason = %error, "waits for the other brokers");
+                    tracing::info!(reason = %error, "waiting for the other brokers");
                 }
-                // A removed voter campaigns after a restart, so the leader finds it and answers its registration.
+                // A removed voter campaigns after a restart, so the leader finds it and responds to
+                // its registration.
                 Err(BrokerError::Metadata(refused @ Refused::BrokerRetired { .. })) => {
                     return Err(Retired(refused.to_string()).into());
                 }
@@ -101,7 +103,8 @@ impl Metadata {
     }
 }
 
-/// Opens the metadata, alone or as a member of the quorum, and says how this start is to register.
+/// Opens the metadata, locally or as a quorum member, and returns it with the registration for this
+/// start.
 pub(super) fn open(
     settings: &Arc<Settings>,
     identity: &mut Identity,
@@ -165,8 +168,8 @@ pub(super) fn open(
     Ok((Metadata::Quorum(metadata, undone, retired), registration))
 }
 
-/// Brings identity and metadata to the same cluster. Both steps are durable and may be repeated: a
-/// crash between them is finished by the next start.
+/// Makes the identity and the metadata name the same cluster. Both steps are durable and
+/// idempotent, so the next start completes them after a crash in between.
 pub(super) fn join(
     settings: &Settings,
     identity: &Identity,
@@ -175,7 +178,7 @@ pub(super) fn join(
 ) -> anyhow::Result<()> {
     if identity.broker().is_some() && backend.report().created {
         bail!(
-            "the metadata of the data directory {} is gone; restore the directory metadata",
+            "the metadata of the data directory {} is missing; restore its `metadata` directory",
             settings.data_dir.display()
         );
     }
@@ -189,14 +192,15 @@ pub(super) fn join(
     match backend.image().cluster() {
         Some(formed) if formed.id == cluster => Ok(()),
         other => bail!(
-            "the identity file says cluster {cluster}, the metadata {}: the data directory was put \
-             together from two; restore the one that belongs here",
+            "the identity file names cluster {cluster}, but the metadata names {}: the data \
+             directory was assembled from two different ones; restore the one that belongs here",
             other.map_or_else(String::new, |other| other.id.to_string())
         ),
     }
 }
 
-/// Registers this start: no leadership survives its process, so every partition gets a new epoch.
+/// Registers this start. Leadership does not survive a process, so every partition gets a new
+/// epoch.
 pub(super) fn register(
     settings: &Settings,
     identity: &mut Identity,

@@ -1,4 +1,4 @@
-//! How a broker with an empty disk becomes a member of a cluster, and how a member finds the others.
+//! Joins a broker with an empty disk to a cluster, and lets a member discover the other brokers.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -23,7 +23,7 @@ use crate::metadata::MetadataHandle;
 use crate::net::{INTERNAL_LISTENER, Listeners};
 use crate::peer::Peers;
 
-/// Registers with the cluster, by whichever of its members answers first. Waits for one.
+/// Registers with the cluster through the first member that responds, retrying until one does.
 pub(super) async fn join(
     settings: &Arc<Settings>,
     listeners: &Listeners,
@@ -50,8 +50,8 @@ pub(super) async fn join(
     Ok((directory, Belonging { cluster, joined }))
 }
 
-/// Sees to it that a member finds the others, and they it, until it has heard the quorum's leader: while the cluster was down
-/// all may have got other addresses than the metadata have.
+/// Rediscovers the other brokers, and announces this one, until the quorum's leader is known. While
+/// the cluster was down, all addresses may have changed from those in the metadata.
 pub(super) async fn find_others(
     settings: Arc<Settings>,
     peers: Arc<Peers>,
@@ -75,10 +75,10 @@ pub(super) async fn find_others(
             }
         }
         tokio::time::sleep(JOIN_RETRY).await;
-        // Whoever is asked brings it to the leader, which has this broker's address then. Those that it knows of itself may
-        // have to say that it was retired.
+        // Any broker forwards the registration to the leader, which thereby learns this broker's
+        // address. Brokers at the logged addresses may instead report that it was retired.
         if metadata.quorum().leader.is_none() {
-            // This broker has no leader to pass it to, and would only delay the others.
+            // Skip this broker: it has no leader to forward to, and would only delay the others.
             let others = addresses
                 .iter()
                 .copied()
@@ -97,7 +97,7 @@ pub(super) async fn find_others(
     }
 }
 
-/// Asks one after the other; `None` if nobody can answer yet.
+/// Sends the join request to each address in turn. Returns `None` if no broker can handle it yet.
 async fn ask(
     addresses: impl IntoIterator<Item = &String>,
     peers: &Peers,
@@ -111,13 +111,13 @@ async fn ask(
         };
         let mut service = QuorumServiceClient::new(channel);
         let asked = tokio::time::timeout(JOIN_TIMEOUT, service.join(request)).await;
-        match asked.unwrap_or_else(|_| Err(Status::deadline_exceeded("it does not answer"))) {
+        match asked.unwrap_or_else(|_| Err(Status::deadline_exceeded("the broker does not respond"))) {
             Ok(response) => return Ok(Some(response.into_inner())),
             Err(status) if may_answer_later(&status) => {
                 tracing::info!(
                     address,
                     reason = status.message(),
-                    "waits to join the cluster"
+                    "waiting to join the cluster"
                 );
             }
             Err(status) if reason_of(&status) == Reason::BrokerRetired.name() => {
@@ -127,13 +127,13 @@ async fn ask(
                 let reason = status.message();
                 tracing::warn!(address, reason, "the address belongs to another cluster");
             }
-            Err(status) => bail!("the broker at {address} refuses: {}", status.message()),
+            Err(status) => bail!("the broker at {address} rejected the join request: {}", status.message()),
         }
     }
     Ok(None)
 }
 
-/// The stable reason of a refusal.
+/// Returns the stable reason of an error status.
 fn reason_of(status: &Status) -> String {
     let info = status.get_details_error_info();
     info.map(|info| info.reason).unwrap_or_default()

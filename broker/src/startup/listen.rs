@@ -1,4 +1,4 @@
-//! Binds the listeners' addresses, and derives those that others are told.
+//! Binds the listeners, and derives their advertised addresses.
 
 use std::net::SocketAddr;
 
@@ -17,7 +17,7 @@ pub(super) fn listen(name: &str, address: SocketAddr) -> anyhow::Result<(TcpList
             SocketAddr::V4(_) => TcpSocket::new_v4()?,
             SocketAddr::V6(_) => TcpSocket::new_v6()?,
         };
-        // As `TcpListener::bind` does it: what is left of old connections is not in the way.
+        // As `TcpListener::bind` does, so that sockets in `TIME_WAIT` do not block the address.
         #[cfg(unix)]
         socket.set_reuseaddr(true)?;
         socket.bind(address)?;
@@ -47,7 +47,7 @@ pub(super) fn listen_for_kafka(
     }
 }
 
-/// Where others are told to connect, by the name of the listener.
+/// Returns the advertised addresses, by listener name.
 pub(super) fn listeners(settings: &Settings, bound: &Addresses) -> Listeners {
     let listen = &settings.listen;
     let at = |bound: SocketAddr| match &listen.advertised {

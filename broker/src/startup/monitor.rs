@@ -109,7 +109,7 @@ async fn survey(registry: &Registry, seen: &mut Observation) -> bool {
     is_slow
 }
 
-/// The monitor repeats a command that was not applied.
+/// Proposes a command once. The monitor repeats it if it was not applied.
 async fn propose(metadata: &MetadataHandle, command: Command) {
     let proposed = timeout(PROBE_TIMEOUT, metadata.propose(command.clone()));
     if !matches!(proposed.await, Ok(Ok(_))) {
@@ -119,7 +119,7 @@ async fn propose(metadata: &MetadataHandle, command: Command) {
         Command::SetImpairment {
             impairment: Some(cause),
             ..
-        } => tracing::warn!(%cause, "other brokers lead in this broker's place where they can"),
+        } => tracing::warn!(%cause, "this broker is impaired; other brokers take over its leaderships where possible"),
         Command::SetImpairment { .. } => tracing::info!("this broker may lead again"),
         _ => tracing::info!("this broker leads its preferred partitions again"),
     }

@@ -1,4 +1,4 @@
-//! A broker's registration with its cluster, and the outcomes.
+//! A broker's registration with its cluster, and its outcomes.
 
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{FEATURE_LEVEL, Identity, RegisterBroker};
@@ -6,20 +6,20 @@ use headwater_core::metadata::{FEATURE_LEVEL, Identity, RegisterBroker};
 use crate::config::Settings;
 use crate::net::Listeners;
 
-/// Where a data directory belongs.
+/// The cluster that a data directory belongs to.
 #[derive(Clone, Copy)]
 pub(super) struct Belonging {
     pub(super) cluster: ClusterId,
-    /// Its id in a cluster of several, which it has just joined.
+    /// The broker's id, if it has just joined an existing cluster.
     pub(super) joined: Option<BrokerId>,
 }
 
-/// The cluster goes on without this broker for good.
+/// The cluster has permanently removed this broker.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{0}")]
 pub(super) struct Retired(pub(super) String);
 
-/// How this start registers, whose incarnation has begun.
+/// Builds the registration for this start. Its incarnation must already be recorded.
 pub(super) fn registration(
     settings: &Settings,
     identity: &Identity,

@@ -1,4 +1,4 @@
-//! What has this broker's replicas follow those of others, and leaders have the in-sync sets that they need.
+//! Runs the replication tasks: followers, ISR proposals, the monitor and log end reports.
 
 use std::sync::Arc;
 

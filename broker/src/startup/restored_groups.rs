@@ -10,7 +10,7 @@ use crate::auth::Principal;
 use crate::facade::Broker;
 use crate::group::{Groups, RESTORED};
 
-/// Commits the offsets that a restore has left, before any client is there.
+/// Commits the offsets left by a restore, before any client connects.
 pub(super) async fn take_restored(
     broker: &Broker,
     coordinators: &Groups,
@@ -33,7 +33,7 @@ pub(super) async fn take_restored(
             match committed {
                 Ok(Answer::Partitions(_)) => break,
                 Err(error) if error.reason().retry_after().is_some() => {
-                    tracing::info!(%error, group = key.as_str(), "its offsets are committed again");
+                    tracing::info!(%error, group = key.as_str(), "retrying the commit of restored offsets");
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
                 other => {
@@ -43,7 +43,7 @@ pub(super) async fn take_restored(
         }
     }
     coordinators.set_restoring(false);
-    tracing::info!(groups = count, "the offsets of groups are restored");
+    tracing::info!(groups = count, "restored the group offsets");
     std::fs::remove_file(&path).with_context(|| format!("removing {shown}"))
 }
 

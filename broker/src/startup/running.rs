@@ -1,4 +1,4 @@
-//! A broker in this process, and its clean stop.
+//! A broker running in this process, and its clean shutdown.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use crate::partition::registry::Registry;
 use crate::standing::{Standing, Station};
 use crate::storage::Storage;
 
-/// Where a broker is reached.
+/// The bound addresses of a broker's listeners.
 pub(super) struct Addresses {
     pub(super) client: SocketAddr,
     pub(super) http: SocketAddr,
@@ -32,19 +32,20 @@ pub(super) struct Addresses {
     pub(super) internal: Option<SocketAddr>,
 }
 
-/// What runs, how far it is for those who ask, and how it is told to end.
+/// The broker's tasks, its published state and its shutdown signals.
 pub(super) struct Process {
     pub(super) addresses: Addresses,
     pub(super) readiness: watch::Sender<Readiness>,
     pub(super) standing: watch::Sender<Standing>,
     pub(super) draining: watch::Sender<bool>,
     pub(super) stopped: watch::Sender<bool>,
-    /// Turns true when no client is served any more.
+    /// Becomes `true` when the broker stops serving clients.
     pub(super) unserved: watch::Sender<bool>,
     pub(super) tasks: Vec<JoinHandle<()>>,
-    /// The listeners for calls, which end when their connections have.
+    /// The client listeners, each of which exits once its connections have closed.
     pub(super) servers: Vec<JoinHandle<()>>,
-    /// The listener for other brokers, without whom requests are not answered: it ends when no client is served.
+    /// The internal listener. Client requests depend on other brokers, so it stops only after the
+    /// client listeners.
     pub(super) internal: Option<JoinHandle<()>>,
 }
 
@@ -64,12 +65,12 @@ impl Process {
         }
     }
 
-    /// Done when the broker is told to stop.
+    /// Completes when the broker is told to stop.
     pub(super) fn stopping(&self) -> impl Future<Output = ()> + Send + use<> {
         is_true(&self.stopped)
     }
 
-    /// Done when it has stopped serving clients.
+    /// Completes when the broker has stopped serving clients.
     pub(super) fn unserved(&self) -> impl Future<Output = ()> + Send + use<> {
         is_true(&self.unserved)
     }
@@ -85,7 +86,7 @@ impl Process {
         }));
     }
 
-    /// Says why clients are not served.
+    /// Marks the broker as not ready, with the reason.
     pub(super) fn waits(&self, why: impl Into<String>) {
         self.readiness.send_replace(Readiness::NotReady(why.into()));
     }
@@ -96,7 +97,7 @@ fn is_true(flag: &watch::Sender<bool>) -> impl Future<Output = ()> + Send + use<
     async move { drop(flag.wait_for(|flag| *flag).await) }
 }
 
-/// A broker in this process.
+/// A broker running in this process.
 pub struct Running {
     pub(super) broker: Arc<Broker>,
     pub(super) settings: Arc<Settings>,
@@ -112,27 +113,27 @@ pub struct Running {
 }
 
 impl Running {
-    /// Where clients connect.
+    /// Returns the address for gRPC clients.
     pub fn client_address(&self) -> SocketAddr {
         self.process.addresses.client
     }
 
-    /// Where Kafka clients connect, if they can.
+    /// Returns the address for Kafka clients, if that listener is enabled.
     pub fn kafka_address(&self) -> Option<SocketAddr> {
         self.process.addresses.kafka
     }
 
-    /// Where the operator connects, if there is a secret for it.
+    /// Returns the internal listener's address, if a cluster secret is configured.
     pub fn internal_address(&self) -> Option<SocketAddr> {
         self.process.addresses.internal
     }
 
-    /// Where metrics and health are.
+    /// Returns the address for metrics and health.
     pub fn http_address(&self) -> SocketAddr {
         self.process.addresses.http
     }
 
-    /// What listeners call, for programs that have a broker inside.
+    /// Returns the facade that listeners call, for programs that embed a broker.
     pub fn facade(&self) -> &Arc<Broker> {
         &self.broker
     }
@@ -147,12 +148,13 @@ impl Running {
         &self.metrics
     }
 
-    /// The metadata as of now.
+    /// Returns the current metadata image.
     pub fn image(&self) -> Arc<Image> {
         self.metadata.image()
     }
 
-    /// Turns to the reason when the data directory fails; the broker must be stopped then.
+    /// Returns a receiver that gets the reason when the data directory fails. The broker must then
+    /// be stopped.
     pub fn failure(&self) -> watch::Receiver<Option<String>> {
         self.storage.failure()
     }
@@ -163,7 +165,8 @@ impl Running {
     /// # Errors
     /// As [`Running::stop_for_exit`].
     pub async fn stop(self) -> anyhow::Result<()> {
-        // The last reference must be this one: another thread would unlock only after the count has dropped.
+        // Keep the last reference here: another thread would unlock the directory only after the
+        // count has dropped.
         let disk = self.disk.clone();
         let result = self.stop_for_exit().await;
         let released = async {
@@ -172,16 +175,16 @@ impl Running {
             }
         };
         if tokio::time::timeout(RELEASE_WAIT, released).await.is_err() {
-            tracing::warn!("the data directory is still in use, and stays locked");
+            tracing::warn!("the data directory is still in use, and remains locked");
         }
         result
     }
 
-    /// Notifies clients, completes requests in flight, then syncs and closes the logs. The data directory may stay locked
-    /// until the process exits.
+    /// Notifies clients, completes in-flight requests, then syncs and closes the logs. The data
+    /// directory may stay locked until the process exits.
     ///
     /// # Errors
-    /// When the data directory has failed, before or now; the next start recovers.
+    /// When the data directory has failed, earlier or during the shutdown. The next start recovers.
     pub async fn stop_for_exit(self) -> anyhow::Result<()> {
         let started = Instant::now();
         let Running {
@@ -198,7 +201,7 @@ impl Running {
         process
             .standing
             .send_modify(|standing| standing.station = Station::Draining);
-        // Whoever routes clients here needs a moment to see that it should not.
+        // Give load balancers time to notice that this broker is not ready.
         tokio::time::sleep(settings.shutdown_delay).await;
         process.draining.send_replace(true);
         process.stopped.send_replace(true);
@@ -228,7 +231,8 @@ impl Running {
     }
 }
 
-/// Lets others lead what this broker leads, at once: by themselves they would find out within a session.
+/// Transfers this broker's leaderships immediately. Otherwise they would move only when its session
+/// expires.
 async fn hand_over(metadata: &MetadataHandle) {
     let image = metadata.image();
     let own = image.broker(metadata.own());
@@ -248,7 +252,7 @@ async fn hand_over(metadata: &MetadataHandle) {
     }
 }
 
-/// Waits for all that was told to end. Connections are cut after the grace.
+/// Waits for all servers and tasks to exit. Connections are closed after the grace period.
 async fn end_all(process: Process, grace: Duration) {
     let deadline = tokio::time::Instant::now() + grace;
     for server in process.servers {

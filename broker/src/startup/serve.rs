@@ -93,7 +93,7 @@ impl Opened {
             return;
         };
         let process = &mut base.process;
-        // Until nobody is served any more: requests wait for followers and in-sync sets.
+        // Runs until no client is served: requests wait for followers and ISR changes.
         let replicas = replicas::run(
             &base.settings,
             data,

@@ -1,5 +1,5 @@
-//! The stages of a start, each of which leads to the next: its addresses are listened on, the data directory is identified,
-//! it belongs to a cluster, its logs are open, clients are served.
+//! The stages of startup, each of which produces the next: the listeners are bound, the data
+//! directory is identified, it belongs to a cluster, its logs are open, and clients are served.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -33,17 +33,17 @@ use crate::standing::{Admission, Member, Standing, Station};
 use crate::tier::BrokerTier;
 use crate::tier::store::StoreMetrics;
 
-/// What all stages hand on.
+/// State that is passed through all stages.
 pub(super) struct Base {
     pub(super) process: Process,
     pub(super) settings: Arc<Settings>,
-    /// For clients, who are served last.
+    /// The client listener, which is served last.
     pub(super) listener: TcpListener,
-    /// For Kafka clients, if there is one.
+    /// The Kafka listener, if enabled.
     pub(super) kafka: Option<TcpListener>,
-    /// Where others are told to connect.
+    /// The advertised addresses.
     pub(super) listeners: Listeners,
-    /// The way to other brokers; `None` without an internal listener.
+    /// Connections to other brokers; `None` without an internal listener.
     pub(super) peers: Option<Arc<Peers>>,
     pub(super) metrics: Metrics,
     store_metrics: StoreMetrics,
@@ -57,7 +57,7 @@ impl Base {
     }
 }
 
-/// All addresses are listened on. Metrics and health are served.
+/// All listeners are bound, and metrics and health are served.
 pub(super) struct Listening {
     base: Base,
     internal: Option<(TcpListener, Arc<Secret>)>,
@@ -117,8 +117,9 @@ impl Listening {
         Ok(Listening { base, internal })
     }
 
-    /// Locks the data directory. One that another broker holds is waited for where somebody operates this one: Kubernetes
-    /// may start a pod while the process of the pod before it, removed by force, still ends.
+    /// Locks the data directory. An operator-managed broker waits if another process holds it:
+    /// Kubernetes may start a pod while the process of its force-deleted predecessor is still
+    /// exiting.
     pub(super) async fn identify(self) -> anyhow::Result<Identified> {
         let Listening { mut base, internal } = self;
         let patience = match internal {
@@ -131,7 +132,7 @@ impl Listening {
             let identified = tokio::task::spawn_blocking(move || directory::identify(&settings));
             match identified.await.context("opening the data directory")? {
                 Err(error) if directory::is_in_use(&error) && Instant::now() < deadline => {
-                    tracing::info!(%error, "waits for the other broker to end");
+                    tracing::info!(%error, "waiting for the other broker to exit");
                     base.process.waits(format!("{error:#}"));
                     tokio::time::sleep(DIRECTORY_LOOK_INTERVAL).await;
                 }
@@ -178,18 +179,18 @@ impl Listening {
     }
 }
 
-/// The data directory is locked, and known. The internal listener answers.
+/// The data directory is locked and identified, and the internal listener is serving.
 pub(super) struct Identified {
     base: Base,
     directory: Directory,
-    /// Which cluster to form or join, if somebody says so.
+    /// Receives requests to form or join a cluster.
     to_admit: mpsc::Receiver<Admission>,
     serving: watch::Sender<Option<Serving>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
 impl Identified {
-    /// Makes the directory a cluster's, if it is nobody's.
+    /// Forms or joins a cluster if the directory belongs to none.
     pub(super) async fn form(mut self) -> anyhow::Result<Formed> {
         let admission = self.admission().await?;
         let Identified {
@@ -212,7 +213,7 @@ impl Identified {
             Admission::Join(members) => {
                 let peers = base.peers.clone();
                 let peers = peers.context("to join a cluster, set internal.secret_file")?;
-                base.process.waits("waits for a broker that join names");
+                base.process.waits("waiting for one of the brokers in the join setting");
                 join::join(&base.settings, &base.listeners, &peers, &members, directory).await?
             }
         };
@@ -232,7 +233,8 @@ impl Identified {
         })
     }
 
-    /// What the disk or the settings say, or else the operator.
+    /// Decides which cluster to form or join, from the disk, the settings or else the operator's
+    /// request.
     async fn admission(&mut self) -> anyhow::Result<Admission> {
         let Base {
             settings, process, ..
@@ -241,7 +243,7 @@ impl Identified {
         if !settings.join.is_empty() && identity.broker().is_none() {
             return Ok(Admission::Join(settings.join.clone()));
         }
-        // To form would make a second cluster with the same UUID.
+        // Forming would create a second cluster with the same UUID.
         let must_join = self.directory.has_unfinished_join();
         match identity.cluster() {
             Some(cluster) if !must_join => return Ok(Admission::Form(cluster)),
@@ -262,13 +264,13 @@ impl Identified {
         process
             .standing
             .send_modify(|standing| standing.station = Station::Unformed);
-        process.waits("waits to be formed: FormCluster on the internal listener");
+        process.waits("waiting for FormCluster on the internal listener");
         loop {
             match self
                 .to_admit
                 .recv()
                 .await
-                .context("nobody can form the cluster")?
+                .context("the internal listener stopped before the cluster was formed")?
             {
                 Admission::Form(_) if must_join => {}
                 admission => return Ok(admission),
@@ -315,10 +317,10 @@ impl Formed {
         let data = tokio::task::spawn_blocking(opening).await;
         let data = match data.context("opening the data directory")? {
             Err(error) if error.is::<Retired>() => {
-                // Whatever starts it would only do so again.
+                // Do not exit: a supervisor would only restart the broker.
                 tracing::warn!(
                     reason = format!("{error:#}"),
-                    "this broker is not needed any more; stop it"
+                    "this broker is no longer needed; stop it"
                 );
                 base.process.waits(format!("{error:#}"));
                 std::future::pending().await

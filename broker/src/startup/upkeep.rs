@@ -1,4 +1,4 @@
-//! What a broker does by the clock.
+//! The broker's periodic maintenance.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::limits::{DISK_CHECK_INTERVAL, INCARNATION_CONFIRM_INTERVAL};
 use crate::metadata::MetadataHandle;
 use crate::storage::Storage;
 
-/// What a broker does by the clock.
+/// Periodically checks the disk, updates the gauges and confirms the incarnation.
 pub(super) struct Upkeep {
     pub(super) broker: Arc<Broker>,
     pub(super) metadata: MetadataHandle,
@@ -41,16 +41,16 @@ impl Upkeep {
     async fn check_disk(self: Arc<Self>) {
         let check = move || {
             if let Err(error) = self.storage.check_space() {
-                tracing::error!(%error, "the disk's space cannot be measured");
+                tracing::error!(%error, "cannot measure the free disk space");
             }
             self.broker.refresh_metrics();
         };
         drop(tokio::task::spawn_blocking(check).await);
     }
 
-    /// Records that this broker still runs, and the wall clock with it.
+    /// Records that this broker is still running, with the wall time.
     async fn confirm_incarnation(self: Arc<Self>) {
-        // What the failure left for the next start would be taken away.
+        // Writing the identity would erase the failure marker meant for the next start.
         if self.storage.has_failed() {
             return;
         }
@@ -59,7 +59,7 @@ impl Upkeep {
             identity.begin_incarnation(incarnation, wall_ms)
         });
         if let Err(error) = begun.await {
-            return tracing::warn!(%error, "the incarnation could not be recorded");
+            return tracing::warn!(%error, "cannot record the incarnation");
         }
         let broker = self.metadata.own();
         let image = self.metadata.image();
@@ -79,7 +79,7 @@ impl Upkeep {
             Err(error) => Err(error.into()),
         };
         if let Err(error) = confirmed {
-            tracing::warn!(%error, "the incarnation could not be confirmed");
+            tracing::warn!(%error, "cannot confirm the incarnation");
         }
     }
 
@@ -94,7 +94,7 @@ impl Upkeep {
     }
 }
 
-/// What cannot be tried again is the end of the data directory.
+/// Fails the data directory on an error that cannot be retried.
 fn judge(storage: &Storage, acted: Result<(), MetadataError>) -> Result<(), MetadataError> {
     if let Err(error) = &acted
         && error.is_final()
@@ -130,7 +130,7 @@ mod tests {
             disk.inject(fault);
             assert!(confirm(2).is_err());
             assert_eq!(storage.has_failed(), is_final);
-            assert_eq!(confirm(3).is_err(), is_final, "nothing is tried again");
+            assert_eq!(confirm(3).is_err(), is_final, "a failed sync is not retried");
         }
     }
 }

@@ -1,30 +1,32 @@
-//! Objects of deleted topics: deleted, looked for once more after the grace, and then forgotten.
+//! Tracks the deletion of deleted topics' objects: deletes them, checks again after the grace
+//! period, then forgets the topic.
 
 use std::collections::{HashMap, HashSet};
 
 use headwater_core::ids::TopicId;
 
-/// How long a topic waits after the store did not do as asked.
+/// Backoff for a topic after a failed store request.
 const RETRY_MS: u64 = 10_000;
 
-/// Deleted topics whose objects may still be there, and since when none was found, by the monotonic clock.
+/// Deleted topics that may still have objects.
 #[derive(Default)]
 pub(super) struct Deleted {
     topics: HashMap<TopicId, Topic>,
-    /// One at a time: nobody waits for it.
+    /// Only one deletion runs at a time, because nothing waits for it.
     running: Option<TopicId>,
 }
 
 #[derive(Clone, Copy, Default)]
 struct Topic {
     empty_since_ms: Option<u64>,
-    /// After a failure: not before.
+    /// Earliest time to retry after a failure.
     retry_at_ms: u64,
 }
 
 impl Deleted {
-    /// The topic to be looked after next, of those whose tombstones wait for the tier. `is_busy`: something that was begun before the topic was deleted may
-    /// still write an object of it, so that what is found then is not all.
+    /// Returns the next topic to clean up, of the deleted topics that wait for the tier. `is_busy`
+    /// reports that a write started before the deletion may still create an object, so that an
+    /// empty listing is not final.
     pub(super) fn plan(
         &mut self,
         tombstones: impl Iterator<Item = TopicId>,
@@ -53,8 +55,8 @@ impl Deleted {
         self.running
     }
 
-    /// So many objects were deleted; `None` if the store did not do as asked. Returns whether all is gone, so that the
-    /// tombstone need not wait for the tier.
+    /// Records the number of objects deleted, or `None` if a store request failed. Returns whether
+    /// the topic's objects are all gone, so that its deletion no longer waits for the tier.
     pub(super) fn swept(&mut self, id: TopicId, objects: Option<usize>, now_ms: u64) -> bool {
         self.running = None;
         let Some(topic) = self.topics.get_mut(&id) else {
@@ -63,9 +65,9 @@ impl Deleted {
         match (objects, topic.empty_since_ms) {
             (Some(0), Some(_)) => return true,
             (Some(0), None) => topic.empty_since_ms = Some(now_ms),
-            // More may be there.
+            // There may be more objects.
             (Some(_), _) => topic.empty_since_ms = None,
-            // It begins anew, and others have their turn meanwhile.
+            // Start over after a backoff, and let other topics run meanwhile.
             (None, _) => {
                 topic.empty_since_ms = None;
                 topic.retry_at_ms = now_ms + RETRY_MS;

@@ -1,6 +1,7 @@
-//! The task that drives the tier: looks at the partitions, carries out what they plan, and has heads committed.
+//! The task that drives the tier: polls the partitions, executes their plans and commits their
+//! heads.
 //!
-//! It decides nothing: [`headwater_tier::Partition`] does, and the metadata.
+//! It makes no decisions: [`headwater_tier::Partition`] and the metadata do.
 
 mod commit;
 mod done;
@@ -41,38 +42,32 @@ use crate::storage::Storage;
 use self::slot::{Slot, backlog, log_state};
 use self::work::Done;
 
-/// What a driver is made of.
+/// The dependencies of a [`Driver`].
 pub struct DriverParts {
-    /// The tier.
     pub tier: Arc<BrokerTier>,
-    /// This broker.
     pub broker: BrokerId,
-    /// Heads are committed here.
+    /// Used to commit heads.
     pub metadata: MetadataHandle,
-    /// The partitions.
     pub registry: Arc<Registry>,
-    /// The data directory.
     pub storage: Arc<Storage>,
-    /// The clocks.
     pub clock: Clock,
-    /// Counters.
     pub metrics: Metrics,
-    /// Settings of topics that do not say.
+    /// Defaults for settings that a topic does not specify.
     pub defaults: EffectiveConfig,
-    /// How often retention is looked at, in milliseconds.
+    /// Interval between retention checks.
     pub retain_interval_ms: u64,
 }
 
 /// Drives the tier until the broker stops.
 pub struct Driver {
     parts: DriverParts,
-    /// What this process owns the objects as.
+    /// The identity under which this process owns the objects.
     own: Owner,
-    /// As of the last look at the metadata.
+    /// As of the last metadata refresh.
     leadership: Leadership,
     slots: HashMap<PartitionKey, Slot>,
     running: JoinSet<Done>,
-    /// Heads to be committed, and those of the command under way.
+    /// Heads waiting to be committed.
     proposals: Vec<Proposal>,
     committing: bool,
     commit_at_ms: u64,
@@ -85,17 +80,16 @@ pub struct Driver {
     look_for_holds_at_ms: u64,
     uploads: Arc<Semaphore>,
     small: Arc<Semaphore>,
-    /// Uploads and manifests under way, by topic.
+    /// Number of uploads and manifest writes in flight, by topic.
     writing: HashMap<TopicId, usize>,
-    /// Uploads under way or waiting for their turn.
+    /// Number of uploads in flight or waiting for a permit.
     uploading: usize,
-    /// Partitions to be looked at before the next tick.
+    /// Partitions to poll before the next tick.
     woken: HashSet<PartitionKey>,
     wake_at: Option<Instant>,
 }
 
 impl Driver {
-    /// A driver that has looked at nothing yet.
     pub fn new(parts: DriverParts) -> Driver {
         let image = parts.metadata.image();
         let broker = image.broker(parts.broker);
@@ -132,7 +126,8 @@ impl Driver {
         }
     }
 
-    /// Runs until `stop`. What is under way then is given up: it counts for nothing until it is committed.
+    /// Runs until `stop`. Work in flight is abandoned, which is safe because nothing takes effect
+    /// until it is committed.
     pub async fn run(mut self, mut stop: watch::Receiver<bool>) {
         tokio::select! {
             () = async { drop(stop.wait_for(|stop| *stop).await) } => {}
@@ -140,14 +135,15 @@ impl Driver {
         }
     }
 
-    /// Looks at all partitions now and then, and soon at those of which something has come back.
+    /// Polls all partitions on every tick, and a partition soon after one of its jobs completes.
     async fn work(&mut self) {
         self.image();
         if self.parts.tier.is_probed() {
-            // Before the first look, which would find that nothing may be begun. If it does not go well, a tick tries again.
+            // Take ownership before the first poll, which could otherwise start nothing. On
+            // failure, a tick retries.
             let taken = tokio::time::timeout(TIER_PROBE_TIMEOUT, self.take_over()).await;
             if let Ok(Err(error)) = taken {
-                tracing::warn!(%error, "the tier was not taken over; trying again");
+                tracing::warn!(%error, "cannot take ownership of the tier; will retry");
             }
         }
         let interval = self.parts.tier.settings.commit_interval.min(TIER_TICK_MAX);
@@ -175,7 +171,7 @@ impl Driver {
         }
     }
 
-    /// The metadata as of now, and how new they are.
+    /// Returns the current metadata image, and refreshes the leadership and membership.
     fn image(&mut self) -> Arc<Image> {
         self.leadership = self.parts.metadata.leadership();
         let image = self.parts.metadata.image();
@@ -184,7 +180,7 @@ impl Driver {
         image
     }
 
-    /// Whether the quorum has confirmed lately what this broker leads.
+    /// Returns whether the quorum has recently confirmed this broker's leaderships.
     fn is_confirmed(&self, now_ms: u64) -> bool {
         now_ms.saturating_sub(self.leadership.confirmed_ms) <= CONFIRMED_AGE_MS_MAX
     }
@@ -206,11 +202,12 @@ impl Driver {
         self.report();
     }
 
-    /// Has partitions planned: those that were woken, or all where there may be something to do.
+    /// Plans the woken partitions, or all that may have work.
     async fn look(&mut self, image: &Image, woken: bool) {
         self.wake_at = None;
         let keys = std::mem::take(&mut self.woken);
-        // Nothing of what could be begun would count any more; or it would not be known for long whether it does.
+        // Start nothing if ownership is lost, or if leadership is unconfirmed: the work could not
+        // be committed, or not soon.
         let now_ms = self.parts.clock.now().monotonic_ms;
         if self.parts.tier.state.is_given_up() || !self.is_confirmed(now_ms) {
             return;
@@ -234,14 +231,14 @@ impl Driver {
         }
     }
 
-    /// Those for which there may be something to do, so many at most. Cheap for those where there is not.
+    /// Returns a bounded number of partitions that may have work. Cheap for idle partitions.
     fn due(
         &mut self,
         image: &Image,
         mut handles: Vec<Arc<PartitionHandle>>,
     ) -> Vec<Arc<PartitionHandle>> {
         let now = self.parts.clock.now();
-        // Wherever it ends for today, somebody else is first next time.
+        // Start at a random partition, so that the limit starves none.
         let first = rand::rng().random_range(0..handles.len().max(1));
         handles.rotate_left(first);
         let mut due = Vec::new();
@@ -262,7 +259,8 @@ impl Driver {
             else {
                 continue;
             };
-            // Until the shard has heard of a new leadership, or where it is another's by now.
+            // Skip the partition if the shard has not yet applied a new leadership, or another
+            // broker now leads it.
             if (partition.leader, partition.leader_epoch) != (Some(self.parts.broker), epoch) {
                 continue;
             }
@@ -278,12 +276,13 @@ impl Driver {
                 continue;
             };
             if slot.is_due(&published, present, topic.revision, now.monotonic_ms) {
-                // Spread, so that partitions that came together do not come together for ever.
+                // Add jitter, so that partitions created together do not stay synchronized.
                 let interval_ms = TIER_LOOK_INTERVAL.as_millis() as u64;
                 let spread_ms = rand::rng().random_range(0..=interval_ms / 4);
                 slot.look_at_ms = now.monotonic_ms + interval_ms - spread_ms;
                 slot.revision = topic.revision;
-                // While it backs off this only counts what waits; the rest is for the first moment after.
+                // During a backoff, planning only updates the backlog. Stay touched, to plan again
+                // as soon as it ends.
                 slot.touched = slot.backs_off(now.monotonic_ms);
                 due.push(handle);
             }
@@ -327,7 +326,7 @@ impl Driver {
         let present = partition.tier.map(head);
         slot.backlog = backlog(&log, present, policy.tiering);
         slot.tiering = policy.tiering;
-        // Where many wait already, this one waits for its turn without taking memory for it.
+        // If many uploads are already waiting, defer this one instead of queueing it in memory.
         policy.tiering &= self.uploading < TIER_UPLOADS_WAITING_MAX;
         let now = self.parts.clock.now();
         let draw = &mut Uuid::new_v4;
@@ -342,7 +341,7 @@ impl Driver {
         }
     }
 
-    /// Sees to it that a partition is looked at soon.
+    /// Schedules a partition to be polled soon.
     fn wake(&mut self, key: PartitionKey) {
         if let Some(slot) = self.slots.get_mut(&key) {
             slot.touched = true;
@@ -352,8 +351,9 @@ impl Driver {
         }
     }
 
-    /// Something of this code is wrong. What waits for an answer that will not come would wait for ever, so nobody does:
-    /// what counts is in the metadata and in the logs, and sweeps wait for the whole grace again.
+    /// Resets the driver after a task panicked, because anything waiting for its result would wait
+    /// forever. This is safe: the durable state is in the metadata and the logs, and garbage
+    /// collection waits for the full grace period again.
     fn begin_anew(&mut self, error: &str) {
         tracing::error!(error, "a tier task has failed; restarting it");
         self.running.abort_all();

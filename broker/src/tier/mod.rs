@@ -1,4 +1,5 @@
-//! The tier of this broker: the store, the task that drives what `headwater-tier` decides, and what is known of both.
+//! The broker's side of tiered storage: the store, the task that executes the plans of
+//! `headwater-tier`, and their status.
 
 mod deleted;
 mod driver;
@@ -33,39 +34,42 @@ use crate::limits::{TIER_PROBE_TIMEOUT, TIER_READS_MAX};
 use crate::tier::store::{StoreMetrics, StoreOptions};
 use crate::tier::watched::Watched;
 
-/// Part of the cache that is for manifests, pages and footers.
+/// One in this many bytes of the cache is for manifests, pages and footers.
 const META_PARTS: u64 = 4;
 
 /// The tier of this broker.
 pub struct BrokerTier {
-    /// Reads and writes it.
+    /// Reads and writes the tier's objects.
     pub tier: Tier,
-    /// What it was set up with.
     pub settings: Settings,
-    /// Where it is, without anything secret.
+    /// The store's URL, with secrets redacted.
     pub url: String,
-    /// It is on the disk of the data directory.
+    /// Whether the tier is on the same disk as the data directory.
     pub eager: bool,
-    /// No other broker reaches it: it is for partitions that no other one holds.
+    /// Whether only this broker can reach the tier. It is then used only for partitions with a
+    /// single replica.
     pub is_private: bool,
-    /// Whether this process has taken it over, and another one or another cluster since, or holds what is in it.
+    /// Tracks whether this process owns the objects, whether another process or cluster has taken
+    /// them over, and whether they are held.
     pub fence: FenceWatch,
-    /// How it does.
+    /// Health and progress, for reporting.
     pub state: Arc<TierState>,
-    /// Reads at once, apart from all else: a cold reader holds up no other work.
+    /// Limits concurrent tier reads separately from other work, so that a cold reader blocks
+    /// nothing else.
     pub reads: Semaphore,
-    /// What is read ahead of readers.
+    /// Prefetches data for sequential readers.
     pub read_ahead: ReadAhead,
-    /// Whether the store was found to be what a tier needs. Until then nothing is written to it.
+    /// Whether the store has passed the capability probe. Nothing is written to it before that.
     probed: AtomicBool,
 }
 
 impl BrokerTier {
-    /// Asks the store for what the tier relies on. Whatever it says, a cluster that has data is served: what is on the disk
-    /// can be read and written, and segments stay there until the store takes them.
+    /// Opens the store and probes its capabilities. A cluster that has data starts even if the
+    /// probe fails: local data
+    /// stays readable and writable, and segments stay on disk until the store accepts them.
     ///
     /// # Errors
-    /// When the cluster is new, and its store cannot be a tier's until somebody changes it or `tier.url`.
+    /// If the cluster is new and the store is unusable until an operator changes it or `tier.url`.
     pub async fn open(
         settings: &Settings,
         data_dir: &Path,
@@ -94,11 +98,11 @@ impl BrokerTier {
             tier: Tier::new(store, cluster.0, limits),
             settings: settings.clone(),
         };
-        // A store that hangs is as good as one that is down.
+        // Treat a hanging store as unavailable.
         let probed = tokio::time::timeout(TIER_PROBE_TIMEOUT, tier.probe()).await;
         let probed = probed.unwrap_or_else(|_| {
-            let detail = format!("no answer within {} s", TIER_PROBE_TIMEOUT.as_secs());
-            let error = StoreError::new(StoreErrorKind::Unavailable, "try", &tier.url, detail);
+            let detail = format!("no response within {} s", TIER_PROBE_TIMEOUT.as_secs());
+            let error = StoreError::new(StoreErrorKind::Unavailable, "probe", &tier.url, detail);
             tier.state
                 .failed(Side::Write, &error, crate::clock::wall_ms());
             Err(error)
@@ -109,18 +113,18 @@ impl BrokerTier {
             tracing::warn!(
                 url = tier.url,
                 error = error_text,
-                "the tier does not answer"
+                "the tier's object store is unavailable"
             );
         }
         tracing::info!(
             url = tier.url,
             eager = tier.eager,
-            "sealed segments go to the tier"
+            "tiered storage is enabled"
         );
         Ok(Arc::new(tier))
     }
 
-    /// Asks the store for what the tier relies on.
+    /// Probes the store for the capabilities that the tier needs.
     pub(crate) async fn probe(&self) -> Result<(), StoreError> {
         let (store, cluster) = (self.tier.store(), self.tier.cluster());
         let probed = store::probe(store, cluster).await;
@@ -131,34 +135,36 @@ impl BrokerTier {
         probed
     }
 
-    /// Takes the objects over from whichever process of this broker wrote them before.
+    /// Takes ownership of the objects from this broker's previous process.
     pub(crate) async fn take_over(&self, own: Owner) -> Result<(), StoreError> {
         match self.fence.take_over(&self.tier, own).await {
             Ok(()) => {}
             Err(TierError::Store(error)) => return Err(error),
             Err(error) if self.state.gives_up(&error) => {}
-            Err(error) => tracing::warn!(%error, "the tier was not taken over; trying again later"),
+            Err(error) => tracing::warn!(%error, "cannot take ownership of the tier; will retry"),
         }
         Ok(())
     }
 
-    /// Whether the store was found to be what a tier needs.
+    /// Returns whether the store has passed the capability probe.
     pub(crate) fn is_probed(&self) -> bool {
         self.probed.load(Ordering::Relaxed)
     }
 
-    /// Whether it may be written to: the store was found to be what a tier needs, and the objects were taken over.
+    /// Returns whether writes are allowed: the store has passed the probe, and this process owns
+    /// the objects.
     pub(crate) fn is_ready(&self) -> bool {
         self.is_probed() && self.fence.is_owner()
     }
 }
 
-/// Whether the data directory is of a cluster that has served: a start makes the metadata after it has opened the tier.
+/// Returns whether the broker has run on this directory before. The first startup creates the
+/// metadata only after opening the tier.
 fn has_data(data_dir: &Path) -> bool {
     data_dir.join("metadata").exists()
 }
 
-/// What the metadata say of the brokers.
+/// Extracts the broker membership from the metadata.
 pub(crate) fn members(image: &Image, confirmed_ms: u64) -> Members {
     let epochs = image.brokers().map(|broker| (broker.id.0, broker.epoch.0));
     Members {
@@ -169,7 +175,7 @@ pub(crate) fn members(image: &Image, confirmed_ms: u64) -> Members {
     }
 }
 
-/// The metadata's head in the words of the tier.
+/// Converts a head from the metadata's type to the tier's.
 pub fn head(head: TierHead) -> Head {
     let TierHead {
         number,
@@ -185,7 +191,7 @@ pub fn head(head: TierHead) -> Head {
     }
 }
 
-/// The tier's head in the words of the metadata.
+/// Converts a head from the tier's type to the metadata's.
 pub(crate) fn metadata_head(head: Head) -> TierHead {
     let Head {
         number,

@@ -1,4 +1,4 @@
-//! How far the tier is read ahead of those who read it.
+//! Sizes the read-ahead for readers of the tier.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -11,23 +11,23 @@ use tokio::time::Instant;
 
 use crate::limits::TIER_READ_AHEADS_MAX;
 
-/// How far ahead one partition is read at most.
+/// Maximum read-ahead per partition.
 const BYTES_MAX: u64 = 4 << 20;
 
-/// A partition that nobody has read for so long is not being read.
+/// A partition with no read for this long has no active reader.
 const RECENT: Duration = Duration::from_secs(2);
 
-/// Who reads, and how much of the cache may hold what they ask for next. More would throw out what was read ahead for
-/// others before they come to it, and every chunk would be read several times.
+/// Divides the read-ahead budget among the active readers. A larger budget would evict prefetched
+/// chunks before their readers reach them, so every chunk would be fetched several times.
 pub struct ReadAhead {
-    /// Half the cache: the other half is for what is being read.
+    /// Half the cache. The other half holds the chunks being read.
     bytes: u64,
     at_once: Semaphore,
     recent: Mutex<HashMap<PartitionKey, Instant>>,
 }
 
 impl ReadAhead {
-    /// For a cache of so many bytes.
+    /// Creates the budget for a cache of `cache_bytes`.
     pub(super) fn new(cache_bytes: u64) -> ReadAhead {
         ReadAhead {
             bytes: cache_bytes / 2,
@@ -36,8 +36,9 @@ impl ReadAhead {
         }
     }
 
-    /// Notes that a partition is read; whether to read ahead of its reader now, and how many bytes. Not if many are
-    /// read ahead already: the readers themselves come first.
+    /// Records a read of a partition, and returns a permit and the number of bytes to read ahead.
+    /// Returns `None` if too many read-aheads are running, because real reads have priority, or if
+    /// the share is less than a chunk.
     pub fn permit(&self, key: PartitionKey, now: Instant) -> Option<(SemaphorePermit<'_>, u64)> {
         let bytes = self.share(key, now);
         let permit = self.at_once.try_acquire().ok()?;

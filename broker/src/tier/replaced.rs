@@ -1,26 +1,26 @@
-//! Objects of topics that newer ones have replaced: looked for when a topic has changed, and again after the grace while
-//! any is left.
+//! Schedules the cleanup of superseded topic objects: after a topic changes, and again after the
+//! grace period while any remain.
 
 use std::collections::HashMap;
 
 use headwater_core::ids::TopicId;
 
-/// Topics of which objects may have been replaced.
+/// Topics that may have superseded objects.
 #[derive(Default)]
 pub(super) struct Replaced {
-    /// When each is to be looked at, by the monotonic clock.
+    /// The monotonic time at which each topic is due for a check.
     due: HashMap<TopicId, u64>,
-    /// One at a time: nobody waits for it.
+    /// Only one check runs at a time, because nothing waits for it.
     running: bool,
 }
 
 impl Replaced {
-    /// The bucket has got newer objects of these topics.
+    /// Records that newer objects were written for these topics.
     pub(super) fn changed(&mut self, topics: impl Iterator<Item = TopicId>, now_ms: u64) {
         self.due.extend(topics.map(|id| (id, now_ms)));
     }
 
-    /// The topic to be looked at next. Of those that `exists` does not know there is nothing to keep.
+    /// Returns the next topic to check. Forgets the topics for which `exists` is false.
     pub(super) fn plan(
         &mut self,
         now_ms: u64,
@@ -37,11 +37,11 @@ impl Replaced {
         Some(id)
     }
 
-    /// The topic was looked at; until `again_ms` what was found has to wait, if anything has.
+    /// Records a completed check. `again_ms` is the time of the next one, if objects remain.
     pub(super) fn looked(&mut self, id: TopicId, again_ms: Option<u64>) {
         self.running = false;
         if let Some(again_ms) = again_ms {
-            // It may have changed meanwhile.
+            // Keep an earlier due time: the topic may have changed meanwhile.
             self.due.entry(id).or_insert(again_ms);
         }
     }

@@ -1,4 +1,4 @@
-//! A local segment on its way up.
+//! Reads a local segment for upload.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use headwater_tier::limits::UPLOAD_PIECE_BYTES;
 
 use crate::partition::handle::PartitionHandle;
 
-/// Reads a sealed segment off the runtime's threads.
+/// Reads a sealed segment on the blocking thread pool.
 pub(super) struct LocalSegment {
     pub(super) handle: Arc<PartitionHandle>,
     pub(super) view: LogView,
@@ -22,7 +22,7 @@ pub(super) struct LocalSegment {
 impl SegmentSource for LocalSegment {
     async fn context(&mut self) -> Result<SegmentContext, LogError> {
         let context = self.handle.segment_context(self.base, self.end).await;
-        // A partition that was closed has no log any more.
+        // `None` means that the partition was closed.
         context.unwrap_or(Err(LogError::Failed))
     }
 

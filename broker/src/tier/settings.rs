@@ -6,26 +6,25 @@ use std::time::Duration;
 /// Object storage for sealed segments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tier {
-    /// Where it is.
     pub url: String,
     /// Directory with credentials as files.
     pub credentials_dir: Option<PathBuf>,
-    /// Segments that are uploaded at once.
+    /// Maximum number of concurrent segment uploads.
     pub upload_concurrency: usize,
-    /// Memory for what is read.
+    /// Size of the read cache.
     pub cache_bytes: u64,
-    /// How often uploaded segments are committed.
+    /// Interval between commits of uploaded segments.
     pub commit_interval: Duration,
-    /// How long an object that nothing names stays.
+    /// Minimum age of an unreferenced object before it is deleted.
     pub gc_grace: Duration,
-    /// How often each partition is swept.
+    /// Interval between garbage collections of each partition.
     pub gc_interval: Duration,
-    /// How often changed metadata is written.
+    /// Minimum interval between metadata snapshots.
     pub snapshot_interval: Duration,
-    /// How long sealed segments may wait for their upload before that is a finding; always
-    /// [`crate::limits::TIER_BACKLOG_TOLERATED`], but for tests.
+    /// Time that sealed segments may wait for upload before a finding is raised. Always
+    /// [`crate::limits::TIER_BACKLOG_TOLERATED`], except in tests.
     pub backlog_tolerated: Duration,
-    /// How long requests may fail before that is a finding; always
-    /// [`crate::limits::TIER_FAILING_TOLERATED`], but for tests.
+    /// Time that store requests may fail before a finding is raised. Always
+    /// [`crate::limits::TIER_FAILING_TOLERATED`], except in tests.
     pub failing_tolerated: Duration,
 }

@@ -1,4 +1,4 @@
-//! What makes the bucket describe itself: the metadata, written there when it has changed.
+//! Uploads metadata snapshots after changes, so that the bucket alone is enough for a restore.
 
 use std::collections::HashMap;
 
@@ -7,30 +7,31 @@ use headwater_core::ids::{Revision, TopicId};
 use headwater_core::metadata::{Image, Topic};
 use headwater_tier::bucket::Snapshot;
 
-/// Topics that are new or have changed wait for no longer than this: what of them is in the tier is lost to a restore
-/// that does not know them. Heads alone change often, and wait for `tier.snapshot_interval`.
+/// Maximum delay before a new or changed topic is uploaded, because a restore cannot recover the
+/// data of a topic it does not know. Changes to heads alone are frequent, and wait for
+/// `tier.snapshot_interval`.
 const TOPICS_MS: u64 = 1_000;
 
-/// What the bucket has been told.
+/// Tracks which metadata has been uploaded.
 #[derive(Default)]
 pub(super) struct Snapshots {
     written: Option<Revision>,
     topics: HashMap<TopicId, Revision>,
     at_ms: Option<u64>,
-    /// Topics of the update under way, if one is.
+    /// The topics of the update in flight, if any.
     running: Option<Vec<TopicId>>,
 }
 
-/// What is to be written.
+/// The metadata objects to upload.
 pub(super) struct Update {
-    /// The whole.
+    /// The full metadata snapshot.
     pub(super) snapshot: Snapshot,
     /// Topics that are new or have changed.
     pub(super) topics: Vec<(TopicId, Snapshot)>,
 }
 
 impl Snapshots {
-    /// What is to be written now, if anything is.
+    /// Returns the update to upload now, if one is due.
     pub(super) fn plan(&mut self, image: &Image, interval_ms: u64, now_ms: u64) -> Option<Update> {
         let revision = image.revision();
         if self.running.is_some() || self.written == Some(revision) {
@@ -68,7 +69,7 @@ impl Snapshots {
         })
     }
 
-    /// Whether the bucket has the topic as it is.
+    /// Returns whether the bucket has the topic's current revision.
     fn has(&self, topic: &Topic) -> bool {
         self.topics.get(&topic.id) == Some(&topic.revision)
     }
@@ -79,7 +80,7 @@ impl Snapshots {
         writing.is_some_and(|topics| topics.contains(&topic))
     }
 
-    /// The update is there; or the store did not take it, and it is tried again.
+    /// Records the result of an upload. A failed one is retried.
     pub(super) fn done(&mut self, update: &Update, success: bool) {
         self.running = None;
         if success {

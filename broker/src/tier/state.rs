@@ -1,4 +1,4 @@
-//! How the tier does, for health, metrics and `tier status`.
+//! The tier's status, for health checks, metrics and `tier status`.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,75 +8,77 @@ use headwater_tier::{Failure, Hold, StoreError, TierError};
 
 use super::store::explained;
 
-/// Partitions whose trouble is kept for people; the rest is in the log.
+/// Maximum number of partition errors kept for reporting. Further ones are only logged.
 const PARTITION_ERRORS_MAX: usize = 100;
 
-/// How the tier does. Shared by those who use it, who write it, and by all who are asked.
+/// The tier's status. Updated by the tier's users and read by the reporting APIs.
 #[derive(Default)]
 pub struct TierState(Mutex<Inner>);
 
 #[derive(Default)]
 struct Inner {
     facts: TierFacts,
-    /// Since when each side fails: that one goes well does not make up for another.
+    /// Start of the current failure, per request kind. Success of one kind does not clear another's
+    /// failure.
     failing_since_ms: [Option<i64>; SIDES.len()],
-    /// When each was last tried.
+    /// Time of the last request of each kind.
     asked_ms: [i64; SIDES.len()],
-    /// The store has said something that no waiting mends. Whether it can be a tier's is to be tried again.
+    /// The store returned a permanent error, so the capability probe must run again.
     is_doubted: bool,
 }
 
-/// What is asked of a store.
+/// A kind of store request, whose health is tracked separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Side {
-    /// Reading, looking and listing.
+    /// Read, stat and list.
     Read = 0,
-    /// Writing and deleting.
+    /// Write and delete.
     Write = 1,
-    /// Writing objects in parts: clouds have rights of their own for it, and proxies limits.
+    /// Multipart upload. Clouds have separate permissions for it, and proxies have size limits.
     Parts = 2,
 }
 
 const SIDES: [Side; 3] = [Side::Read, Side::Write, Side::Parts];
 
-/// What is known.
+/// A snapshot of the tier's status.
 #[derive(Clone, Debug, Default)]
 pub struct TierFacts {
-    /// When the store last did as asked, in milliseconds since the epoch.
+    /// Time of the last successful request, in milliseconds since the Unix epoch.
     pub last_success_ms: Option<i64>,
-    /// Since when it has not.
+    /// Start of the current failure, if requests are failing.
     pub failing_since_ms: Option<i64>,
-    /// The last trouble, and when it was.
+    /// The last error and its time.
     pub last_error: Option<(String, i64)>,
-    /// Why the store cannot be a tier's, as the last trial found; see [`super::store::probe()`].
+    /// The reason why the store failed the last capability probe; see [`super::store::probe()`].
     pub unusable: Option<String>,
-    /// The cluster that has taken this one's objects over.
+    /// The cluster that has adopted this cluster's objects.
     pub fenced_by: Option<String>,
-    /// Another process of this cluster has taken the objects over.
+    /// Whether another process of this cluster has taken ownership of the objects.
     pub superseded: bool,
     /// Clusters that were restored from this one's objects and hold them.
     pub holds: Vec<Hold>,
-    /// Partitions that cannot be uploaded, and why.
+    /// Partitions that cannot be uploaded, with the reason.
     pub blocked: BTreeMap<PartitionKey, Failure>,
-    /// Segments that are being uploaded or wait for their manifest, of partitions that have any.
+    /// Number of segments being uploaded or waiting for their manifest, for each partition that has
+    /// any.
     pub uploading: BTreeMap<PartitionKey, usize>,
-    /// Sealed bytes that are not in the tier.
+    /// Bytes of sealed segments that are not yet in the tier.
     pub backlog_bytes: u64,
-    /// Segments of them.
+    /// Number of sealed segments that are not yet in the tier.
     pub backlog_segments: u64,
-    /// When the newest record of the oldest of them was appended, in milliseconds since the epoch.
+    /// Latest append time of the oldest backlog segment, in milliseconds since the Unix epoch.
     pub backlog_since_ms: Option<i64>,
-    /// Objects that nothing names, still within their grace or held, as the last sweeps found.
+    /// Unreferenced objects that the last garbage collections left, because of the grace period or
+    /// a hold.
     pub garbage_objects: u64,
 }
 
 impl TierState {
-    /// What is known now.
     pub fn facts(&self) -> TierFacts {
         self.lock().facts.clone()
     }
 
-    /// The store did as asked.
+    /// Records a successful request.
     pub fn succeeded(&self, side: Side, wall_ms: i64) {
         let mut inner = self.lock();
         inner.asked_ms[side as usize] = wall_ms;
@@ -84,12 +86,12 @@ impl TierState {
         if inner.failing_since_ms[side as usize].take().is_some() {
             inner.facts.failing_since_ms = inner.failing_since_ms.into_iter().flatten().min();
             if inner.facts.failing_since_ms.is_none() {
-                tracing::info!("the tier answers again");
+                tracing::info!("requests to the object store are succeeding again");
             }
         }
     }
 
-    /// The store did not do as asked.
+    /// Records a failed request.
     pub fn failed(&self, side: Side, error: &StoreError, wall_ms: i64) {
         let mut inner = self.lock();
         inner.asked_ms[side as usize] = wall_ms;
@@ -105,12 +107,13 @@ impl TierState {
         inner.facts.last_error = Some((error.to_string(), wall_ms));
     }
 
-    /// Whether the store does not do as asked.
+    /// Returns whether store requests are failing.
     pub(super) fn is_failing(&self) -> bool {
         self.lock().facts.failing_since_ms.is_some()
     }
 
-    /// A side that fails although nobody has tried it for `quiet_ms`: only asking shows whether it still does.
+    /// Returns a failing request kind that has had no request for `quiet_ms`. Only a probe can show
+    /// whether it has recovered.
     pub(super) fn failing_unasked(&self, quiet_ms: i64, wall_ms: i64) -> Option<Side> {
         let inner = self.lock();
         SIDES.into_iter().find(|&side| {
@@ -119,12 +122,13 @@ impl TierState {
         })
     }
 
-    /// Whether it is to be tried if the store can be a tier's.
+    /// Returns whether the capability probe must run again.
     pub(super) fn is_doubted(&self) -> bool {
         self.lock().is_doubted
     }
 
-    /// How that went. Of a store that did not answer it is not known any more.
+    /// Records the result of a capability probe. After a transient failure, the store's usability
+    /// is unknown again.
     pub(super) fn tried(&self, result: &Result<(), StoreError>) {
         let lasting = result.as_ref().err().filter(|error| error.is_lasting());
         let unusable = lasting.map(explained);
@@ -132,20 +136,21 @@ impl TierState {
         if let Some(why) = &unusable
             && inner.facts.unusable.is_none()
         {
-            tracing::error!(why, "nothing is written to the tier");
+            tracing::error!(why, "the object store is unusable; nothing is written to the tier");
         }
         inner.facts.unusable = unusable;
         inner.is_doubted &= result.is_err();
     }
 
-    /// Whether another cluster, or another process of this one, has taken the objects over.
+    /// Returns whether another cluster, or another process of this one, has taken ownership of the
+    /// objects.
     pub(crate) fn is_given_up(&self) -> bool {
         let facts = &self.lock().facts;
         facts.fenced_by.is_some() || facts.superseded
     }
 
-    /// Whether an error says that another cluster, or another process of this one, has taken the objects over; from then
-    /// on the tier is read only.
+    /// Returns whether `error` means that another cluster, or another process of this one, has
+    /// taken ownership of the objects. If so, records it: the tier is read-only from then on.
     pub(super) fn gives_up(&self, error: &TierError) -> bool {
         let facts = &mut self.lock().facts;
         match error {
@@ -153,7 +158,8 @@ impl TierState {
                 if facts.fenced_by.is_none() {
                     tracing::error!(
                         by,
-                        "another cluster has adopted this one's objects; the tier is read only"
+                        "another cluster has adopted this cluster's objects; the tier is read \
+                         only"
                     );
                     facts.fenced_by = Some(by.clone());
                 }
@@ -162,7 +168,8 @@ impl TierState {
             TierError::Superseded => {
                 if !facts.superseded {
                     tracing::error!(
-                        "another process of this cluster has taken its objects over; the tier is read only"
+                        "another process of this cluster has taken ownership of its objects; \
+                         the tier is read only"
                     );
                     facts.superseded = true;
                 }
@@ -177,21 +184,22 @@ impl TierState {
         !self.lock().facts.holds.is_empty()
     }
 
-    /// Who holds this cluster's objects now.
+    /// Updates the holds on this cluster's objects.
     pub(super) fn held(&self, holds: Vec<Hold>) {
         let facts = &mut self.lock().facts;
         match (facts.holds.first(), holds.first()) {
             (None, Some(hold)) => tracing::warn!(
                 by = hold.holder,
-                "another cluster was restored from this one's objects; nothing is deleted from the tier"
+                "another cluster was restored from this cluster's objects; nothing is deleted \
+                 from the tier"
             ),
-            (Some(_), None) => tracing::info!("nobody holds the tier's objects any more"),
+            (Some(_), None) => tracing::info!("all holds on the tier's objects are released; deletion resumes"),
             _ => {}
         }
         facts.holds = holds;
     }
 
-    /// A partition cannot be uploaded; `None`: it can, or is not there any more.
+    /// Records why a partition cannot be uploaded. `None` clears the entry.
     pub(super) fn blocked(&self, key: PartitionKey, why: Option<&Failure>) {
         let blocked = &mut self.lock().facts.blocked;
         match why {
@@ -203,7 +211,7 @@ impl TierState {
         }
     }
 
-    /// What is not in the tier yet.
+    /// Updates the upload backlog.
     pub(super) fn backlog(&self, bytes: u64, segments: u64, since_ms: Option<i64>) {
         let facts = &mut self.lock().facts;
         facts.backlog_bytes = bytes;
@@ -211,7 +219,7 @@ impl TierState {
         facts.backlog_since_ms = since_ms;
     }
 
-    /// What waits for its deletion, and what is under way.
+    /// Updates the number of objects awaiting deletion, and the uploads in flight.
     pub(super) fn under_way(&self, garbage: u64, uploading: BTreeMap<PartitionKey, usize>) {
         let facts = &mut self.lock().facts;
         facts.garbage_objects = garbage;

@@ -1,8 +1,9 @@
-//! The tier's object store, as `tier.url` names it: opened, watched, counted.
+//! Opens and instruments the object store that `tier.url` names.
 //!
-//! From the outside in: `metered` bounds what runs at once and counts it; `renewed` opens the store, and again when its
-//! credentials change; below are opendal's layers (a time limit for each attempt, then retries with jitter), or the file
-//! store. What a cloud's answer means is decided in `clouds/answer.rs`, and what to do about it in `remedy.rs`.
+//! The layers, outermost first: `metered` limits concurrency and records metrics; `reloading` opens
+//! the store, and reopens it when its credentials change; below are opendal's layers (a timeout per
+//! attempt, then retries with jitter), or the file store. `clouds/response.rs` classifies a cloud's
+//! responses, and `remedy.rs` gives the remedy for each error.
 
 #[cfg(feature = "clouds")]
 mod clouds;
@@ -38,30 +39,32 @@ use metered::Metered;
 use renewed::Renewed;
 use url::StoreUrl;
 
-/// Size of a part of a big object, in bytes: the least that S3 and Google take. With 10,000 parts at most this bounds an
-/// object to 50 GB.
+/// Part size of a multipart upload: the minimum that S3 and Google accept. With at most 10,000
+/// parts, this limits an object to 50 GB.
 pub(crate) const PART_BYTES: usize = 5 << 20;
 
-/// How hard a store is tried. The numbers hold for one broker.
+/// Timeouts, retries and concurrency limits for the store, per broker.
 #[derive(Clone, Debug)]
 pub struct StoreOptions {
-    /// Time limit for one attempt of one request.
+    /// Timeout for one attempt of one request.
     pub attempt_timeout: Duration,
-    /// Attempts after the first. The parts that are under way when an object is closed, and its end, share them.
+    /// Maximum retries. When an object is closed, its parts in flight and its completion share this
+    /// budget.
     pub retries_max: usize,
-    /// Wait before the first retry; it doubles, with jitter, up to `retry_delay_max`.
+    /// Backoff before the first retry. It doubles, with jitter, up to `retry_delay_max`.
     pub retry_delay_min: Duration,
-    /// The longest wait before a retry.
+    /// Maximum backoff before a retry.
     pub retry_delay_max: Duration,
-    /// Reads, listings and looks that run at once; more wait.
+    /// Maximum concurrent read, list and stat requests.
     pub reads_max: usize,
-    /// Writes and deletions that run at once; more wait. Apart from the reads, so that uploads never hold up consumers.
+    /// Maximum concurrent writes and deletions. Separate from reads, so that uploads never block
+    /// consumers.
     pub writes_max: usize,
-    /// Size of a part of a big object, in bytes.
+    /// Part size of a multipart upload.
     pub part_bytes: usize,
-    /// Parts of one object that are on their way at once; one more is held in memory.
+    /// Maximum parts of one object in flight. One more is buffered in memory.
     pub parts_max: usize,
-    /// How often files with credentials are looked at for changes.
+    /// Interval between checks of the credential files for changes.
     pub credentials_interval: Duration,
 }
 
@@ -81,14 +84,16 @@ impl Default for StoreOptions {
     }
 }
 
-/// The store that `url` (setting `tier.url`) names. It is opened by the first call, within a runtime; should that fail, this
-/// call and the next ones are told why, and it is tried again.
+/// Returns the store that `url` (setting `tier.url`) names. It is opened lazily by the first
+/// request, within a
+/// runtime. If that fails, requests return the error until a later attempt succeeds.
 ///
-/// With `credentials_dir` (setting `tier.credentials_dir`) the credentials are in the files there, and followed when they
-/// change; without it they are the environment's or the cloud's own.
+/// With `credentials_dir` (setting `tier.credentials_dir`), credentials are read from the files
+/// there and reloaded
+/// when they change. Otherwise they come from the environment or the cloud's own providers.
 ///
 /// # Errors
-/// When the URL makes no sense.
+/// If the URL is invalid.
 pub fn open(
     url: &str,
     credentials_dir: Option<&Path>,
@@ -101,12 +106,12 @@ pub fn open(
     Ok(Arc::new(Metered::new(Arc::new(store), options, metrics)))
 }
 
-/// Whether `url` can be read; what is wrong with it otherwise.
+/// Validates a store URL.
 pub fn check(url: &str) -> anyhow::Result<()> {
     StoreUrl::parse(url).map(drop)
 }
 
-/// The directory that `url` names; `None` if it names no directory, or none by itself.
+/// Returns the directory that `url` names, if it names one explicitly.
 pub fn directory(url: &str) -> Option<PathBuf> {
     match StoreUrl::parse(url) {
         Ok(StoreUrl::Fs { dir }) => dir,
@@ -114,7 +119,8 @@ pub fn directory(url: &str) -> Option<PathBuf> {
     }
 }
 
-/// Whether no other broker reaches the tier: it is in the data directory, or in memory.
+/// Returns whether only this broker can reach the tier: it is inside the data directory, or in
+/// memory.
 pub fn is_private(url: &str, data_dir: &Path) -> bool {
     match StoreUrl::parse(url) {
         Ok(StoreUrl::Fs { dir: None } | StoreUrl::Memory) => true,
@@ -123,8 +129,8 @@ pub fn is_private(url: &str, data_dir: &Path) -> bool {
     }
 }
 
-/// Whether the tier takes its room from the disk of the data directory. A directory that is not there yet takes it from
-/// where it will be made.
+/// Returns whether the tier is on the same device as the data directory. A directory that does not
+/// exist yet counts as on the device of its nearest ancestor.
 pub fn shares_disk(url: &str, data_dir: &Path) -> bool {
     use std::os::unix::fs::MetadataExt as _;
     let device = |path: &Path| std::fs::metadata(path).map(|metadata| metadata.dev()).ok();
@@ -138,7 +144,7 @@ pub fn shares_disk(url: &str, data_dir: &Path) -> bool {
     }
 }
 
-/// An operator for the place, with its layers.
+/// Builds an opendal operator for the store, with timeout and retry layers.
 fn operator(
     place: &StoreUrl,
     credentials: Option<&Credentials>,
@@ -168,7 +174,7 @@ fn operator(
                         operation = %event.op,
                         attempt = event.attempt,
                         reason = event.err.message(),
-                        "a request to the tier's store is tried again"
+                        "retrying an object store request"
                     );
                 }),
         ))

@@ -1,4 +1,5 @@
-//! A store of which every answer is noted: what health says of the tier is what its store did last.
+//! A store wrapper that records the outcome of every request, so that the tier's health reflects
+//! the latest results.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use super::state::{Side, TierState};
 use super::store::PART_BYTES;
 use crate::clock::wall_ms;
 
-/// A store that tells [`TierState`] how it does.
+/// A store that reports its results to [`TierState`].
 pub(super) struct Watched {
     store: Arc<dyn Store>,
     state: Arc<TierState>,
@@ -23,7 +24,7 @@ impl Watched {
     }
 }
 
-/// Notes an answer. That there is no such object, or that there is one already, is an answer as good as any.
+/// Records a result. `NotFound` and `Exists` count as successful responses.
 fn note<T>(state: &TierState, side: Side, result: Result<T, StoreError>) -> Result<T, StoreError> {
     match &result {
         Err(error)
@@ -42,7 +43,7 @@ fn note<T>(state: &TierState, side: Side, result: Result<T, StoreError>) -> Resu
 #[async_trait]
 impl Store for Watched {
     async fn create(&self, key: &str) -> Result<Box<dyn ObjectWriter>, StoreError> {
-        // Nothing is asked of the store yet that would show that it is well.
+        // Success proves nothing yet: no request has been sent.
         let created = self.store.create(key).await;
         let writer = match created {
             Err(_) => note(&self.state, Side::Write, created)?,
@@ -112,7 +113,7 @@ impl ObjectWriter for WatchedWriter {
         self.sent_bytes += bytes.len();
         let written = self.writer.write(bytes).await;
         match written {
-            // It may only have been put aside.
+            // Success proves nothing: the bytes may only have been buffered.
             Ok(()) => Ok(()),
             failed => note(&self.state, self.side(), failed),
         }
@@ -135,7 +136,6 @@ mod tests {
 
     use super::*;
 
-    /// A directory that is gone answers nothing but errors.
     #[tokio::test]
     async fn reads_that_go_well_do_not_hide_that_nothing_can_be_written() {
         let state = Arc::new(TierState::default());
@@ -148,7 +148,7 @@ mod tests {
         assert!(store.read("a/b", 0..1).await.is_err());
         assert!(
             !failing(&state),
-            "that there is no such object is an answer"
+            "a missing object is a successful response"
         );
         store.put_if_absent("a/b", Bytes::from("x")).await.unwrap();
         let denied = StoreError::new(StoreErrorKind::Denied, "put", "a/c", "no");

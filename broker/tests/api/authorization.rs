@@ -1,4 +1,4 @@
-//! Every operation of both protocols asks the authoriser.
+//! Every operation of both protocols calls the authoriser.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use prost::Message as _;
 use super::kafka::{Client, metadata, produce, topic_name};
 use super::*;
 
-/// Denies everything on the resources whose names begin with one of these.
+/// Denies everything on the resources whose names start with one of these prefixes.
 #[derive(Clone, Default)]
 struct Denied(Arc<Mutex<Vec<&'static str>>>);
 
@@ -24,7 +24,8 @@ impl Authorizer for Denied {
     }
 }
 
-/// A broker with topic `t` and the groups `a`, `g` and `z`, which have offsets in it. Then these resources are denied.
+/// Starts a broker with topic `t` and the groups `a`, `g` and `z`, which have offsets in it, and
+/// then denies `resources`.
 async fn denying(resources: &[&'static str]) -> Harness {
     let (dir, denied) = (tempfile::tempdir().unwrap(), Denied::default());
     let settings = [("listen.kafka", "127.0.0.1:0"), ("tier.url", "fs:")];
@@ -51,7 +52,7 @@ fn commit(group: &str) -> v1::CommitOffsetsRequest {
     }
 }
 
-/// Everything that a method answers to these requests: its messages and its status.
+/// Calls a method, and returns its response messages and status as text.
 async fn answers(harness: &Harness, method: &str, requests: Vec<Vec<u8>>) -> String {
     use http_body_util::BodyExt as _;
     use tower::ServiceExt as _;
@@ -71,7 +72,7 @@ async fn answers(harness: &Harness, method: &str, requests: Vec<Vec<u8>>) -> Str
         .into_parts();
     let body = tokio::time::timeout(Duration::from_secs(60), body.collect()).await;
     let body = body
-        .unwrap_or_else(|_| panic!("{method} streams on"))
+        .unwrap_or_else(|_| panic!("{method} does not finish"))
         .unwrap();
     let status = Status::from_header_map(body.trailers().unwrap_or(&head.headers)).unwrap();
     format!(

@@ -1,4 +1,4 @@
-//! Bad input: each gets an answer that names what is wrong, and harms nothing.
+//! Bad input gets an error that names the problem, and does no harm.
 
 use headwater_proto::v1::produce_stream_request::Message as ClientMessage;
 use headwater_record::{BatchBuilder, Compression, ProducerIdentity, Record};
@@ -8,7 +8,7 @@ use tonic::Code;
 
 use super::*;
 
-/// What a produce request gets: code, stable reason, and a piece of the message.
+/// Checks a produce request's error: its code, its stable reason and part of its message.
 async fn check_produce(
     harness: &mut Harness,
     request: ProduceRequest,
@@ -154,7 +154,7 @@ async fn corrupt_batches_are_refused_and_nothing_of_them_is_stored() {
         let mut flipped = whole.clone();
         flipped[position] ^= 0x10;
         let result = harness.producer.produce(encoded(flipped)).await;
-        // Base offset and leader epoch are the broker's to write, and outside the checksum.
+        // The broker writes the base offset and leader epoch, which are outside the checksum.
         if (0..8).contains(&position) || (12..16).contains(&position) {
             continue;
         }
@@ -424,7 +424,7 @@ async fn topics_that_cannot_be_are_refused_with_the_field() {
         .list_topics(v1::ListTopicsRequest::default())
         .await
         .unwrap();
-    assert_eq!(topics.into_inner().topics.len(), 1, "nothing else was made");
+    assert_eq!(topics.into_inner().topics.len(), 1, "no other topic was created");
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! Groups of Kafka's clients, as their listener asks for them.
+//! Classic groups, tested through the facade calls that the Kafka listener makes.
 
 use std::sync::Arc;
 
@@ -45,7 +45,7 @@ fn rejoin(joined: &Joined) -> Join {
     }
 }
 
-/// A group as its listener sees it.
+/// Calls the facade for one group, as the Kafka listener does.
 #[derive(Clone)]
 struct Listener {
     broker: Arc<Broker>,
@@ -127,7 +127,8 @@ async fn kafkas_clients_share_partitions_and_go_on_after_a_restart() {
         "partition 0"
     );
 
-    // The second one waits until the first has joined again, and for its assignment until the first has divided.
+    // The second member waits until the first has rejoined, and then for the first to assign the
+    // partitions.
     let second = listener.clone();
     let second = tokio::spawn(async move {
         let joined = second.join(join("second")).await;
@@ -206,7 +207,7 @@ async fn nobody_waits_for_a_client_that_has_gone() {
     listener.sync(&alone, Vec::new()).await;
     while listener.beat(&alone).await != Err(Reason::RebalanceInProgress) {}
     gone.abort();
-    // The first has to be told that the other one is not there, which takes the coordinator a moment.
+    // The coordinator needs a moment to notice that the other member is gone.
     let mut leader = listener.join(rejoin(&alone)).await;
     while leader.members.len() > 1 {
         listener.sync(&leader, Vec::new()).await;

@@ -17,12 +17,12 @@ use super::*;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 
-/// Starts brokers at once, as a cluster that was off comes back: the first at an address that the others know.
+/// Starts brokers concurrently, as after a full outage. The others join the first one's address.
 pub(super) async fn start(dirs: Vec<TempDir>) -> Vec<Harness> {
     start_with(dirs, &[]).await
 }
 
-/// The same with more settings.
+/// Like `start`, with extra settings.
 pub(super) async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec<Harness> {
     let first = format!("127.0.0.1:{}", port::free_port());
     let start = |(number, dir): (usize, TempDir)| {
@@ -53,7 +53,7 @@ pub(super) async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec
     brokers
 }
 
-/// Starts one that forms a cluster or not, at an internal address, and joins another's.
+/// Starts one broker with the given `form`, `listen.internal` and `join` settings.
 async fn start_one(
     dir: TempDir,
     name: &str,
@@ -75,7 +75,7 @@ async fn start_one(
     Harness::start_on(dir, &[&settings, more].concat()).await
 }
 
-/// Starts a new broker of a cluster.
+/// Starts a new broker that joins the cluster at `first`.
 pub(super) async fn join(first: &str, name: &str) -> Harness {
     start_one(empty(), name, ("false", "127.0.0.1:0", first), &[]).await
 }
@@ -84,7 +84,7 @@ pub(super) fn empty() -> TempDir {
     tempfile::tempdir().unwrap()
 }
 
-/// Waits until a topic's partitions are as they should be.
+/// Waits until all partitions of a topic satisfy `condition`.
 pub(super) async fn wait(harness: &Harness, topic: &str, is_so: impl Fn(&Partition) -> bool) {
     let broker = harness.broker.facade();
     let name = broker.topic_name("topic", topic).unwrap();
@@ -103,7 +103,7 @@ pub(super) fn own(harness: &Harness) -> BrokerId {
     harness.broker.facade().id()
 }
 
-/// All values of a topic, each partition from its leader.
+/// Reads all values of a topic, each partition from its leader.
 pub(super) async fn values(brokers: &mut [Harness], topic: &str, partitions: i32) -> Vec<String> {
     let mut values = Vec::new();
     for partition in 0..partitions {
@@ -155,7 +155,7 @@ async fn the_topic_of_an_old_broker_grows_to_three_replicas_and_outlives_it() {
         let mut expected = flights(40);
         expected.sort();
         assert_eq!(values(&mut brokers, "kept", 2).await, expected, "{old}");
-        // Two brokers are a quorum: topics can still be made.
+        // Two brokers are still a quorum, so topics can be created.
         brokers[0].create("after", 1).await;
     }
 }
@@ -244,7 +244,7 @@ async fn a_killed_cluster_of_level_8_comes_back_with_its_kafka_values() {
     assert!(topic(&"n".repeat(249)).is_some());
 }
 
-/// Starts the three brokers of a fixture, and reads their records and their group.
+/// Starts the three brokers of a fixture, and checks their records and their group.
 async fn comes_back(cluster: &str) -> Vec<Harness> {
     let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("{cluster}/{broker}")));
     let mut brokers = start(dirs.into()).await;
@@ -270,7 +270,8 @@ async fn comes_back(cluster: &str) -> Vec<Harness> {
     brokers
 }
 
-/// Leaves a data directory as a power cut does: the host has booted since, and the broker was not stopped.
+/// Makes a data directory look as after a power failure: the broker was not stopped, and the host
+/// has rebooted.
 pub(super) fn lose_power(dir: &Path, broker: BrokerId) {
     let disk = Arc::new(OsDisk::open(dir).unwrap());
     let mut identity = Identity::open(disk, StorageId(Uuid::new_v4()), "an earlier boot").unwrap();
@@ -314,7 +315,7 @@ async fn after_a_power_cut_a_replicated_topic_comes_back_by_itself() {
     assert!(findings.any(is_told));
 }
 
-/// Waits until these brokers vote, and no others.
+/// Waits until exactly these brokers are the voters.
 pub(super) async fn votes(harness: &Harness, brokers: [u32; 3]) {
     Wait::seconds(60)
         .every_ms(20)
@@ -404,7 +405,7 @@ async fn each_broker_that_goes_shows_in_the_findings() {
         assert_eq!(finds(&brokers[0], reason).await.subject, subject);
     }
     brokers.remove(1).broker.stop().await.unwrap();
-    // Its outcome is unknown, but a second id does no harm: a producer must retry.
+    // The outcome is unknown, but a second id does no harm, so the producer is told to retry.
     let refused = brokers[0]
         .producer
         .init_producer(v1::InitProducerRequest::default())

@@ -99,7 +99,7 @@ async fn a_long_poll_ends_with_the_first_record_and_not_before() {
     let response = polled.await.unwrap().unwrap().into_inner();
     assert!(
         produced.elapsed() < Duration::from_secs(10),
-        "it does not wait for the end"
+        "the fetch returns before its maximum wait"
     );
     assert_eq!(response.partitions[1].records.len(), 1);
 }
@@ -247,7 +247,7 @@ async fn a_subscription_follows_sends_heartbeats_and_takes_in_new_partitions() {
 
 const MIB: usize = 1 << 20;
 
-/// A batch of one record, which takes a thousandth of its memory as long as it is not opened.
+/// Produces a batch of one record that compresses to about a thousandth of its size.
 async fn produce_zeros(harness: &mut Harness, topic: &str, partition: i32, bytes: usize) {
     let mut builder = BatchBuilder::new(Compression::Zstd);
     let zeros = Record {
@@ -314,7 +314,7 @@ async fn an_answer_opens_no_more_than_it_may_hold_however_well_batches_are_compr
     harness.broker.stop().await.unwrap();
 }
 
-/// A connection of its own, on which a reader takes no more than what comes by itself.
+/// Opens a separate connection with a small flow control window.
 async fn slow_channel(harness: &Harness) -> Channel {
     let address = format!("http://{}", harness.broker.client_address());
     let endpoint = Channel::from_shared(address).unwrap();
@@ -349,7 +349,7 @@ async fn an_answer_holds_its_memory_until_it_is_taken_from_the_transport_too() {
         partitions: vec![entry],
         ..v1::FetchRequest::default()
     };
-    // As a stream of one, the answer is read when that is asked for, and not before.
+    // Called as a stream of one message, so that the response is read only on demand.
     let client = tonic::client::Grpc::new(slow_channel(&harness).await);
     let mut client = client.max_decoding_message_size(usize::MAX);
     client.ready().await.unwrap();
@@ -357,7 +357,7 @@ async fn an_answer_holds_its_memory_until_it_is_taken_from_the_transport_too() {
     let codec = ProstCodec::<v1::FetchRequest, v1::FetchResponse>::default();
     let answer = client.server_streaming(tonic::Request::new(request), path, codec);
     let mut answer = answer.await.unwrap().into_inner();
-    // Longer than the broker takes from one look at it to the next.
+    // Longer than the interval at which the broker updates the gauge.
     tokio::time::sleep(Duration::from_secs(3)).await;
     WAIT.until("it is held", async || {
         harness.metric(HELD).await as usize >= BATCH_BYTES
@@ -382,31 +382,32 @@ async fn an_opened_batch_that_nobody_takes_holds_memory_and_one_at_a_time_goes_b
     harness.create("small", 1).await;
     harness.produce("small", 0, &["a"]).await;
 
-    // A message was for 1 MiB, and is held as what it opens to.
+    // The message reserved 1 MiB, and now holds its decoded size.
     let first = slow_subscriber(&harness, "zeros").await;
     WAIT.until("the first holds what it is sent", async || {
         let held = harness.metric(HELD).await as usize;
         (BATCH_BYTES..BATCH_BYTES + MIB).contains(&held)
     })
     .await;
-    // There is not enough left for another: the second goes beyond, the third waits for its turn.
+    // Too little is left for another: the second takes the overdraft slot, and the third waits for
+    // it.
     let mut second = slow_subscriber(&harness, "zeros").await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     let mut third = slow_subscriber(&harness, "zeros").await;
     let waits = tokio::time::timeout(Duration::from_secs(2), third.next()).await;
-    assert!(waits.is_err(), "two go beyond the budget at once");
-    // Nobody else waits.
+    assert!(waits.is_err(), "two responses exceed the budget at once");
+    // Other readers are not blocked.
     assert_eq!(harness.values("small", 0).await, ["a"]);
-    // Nor does the third wait for longer than a reader may leave what it is sent.
+    // The third waits only until the stalled holder of the slot times out.
     let turn = tokio::time::timeout(BEYOND_TAKEN_MAX * 2, third.next()).await;
-    let message = turn.expect("its turn has come").unwrap().unwrap().message;
+    let message = turn.expect("the third reader gets the overdraft slot").unwrap().unwrap().message;
     let Some(Message::Data(data)) = message else {
         panic!("data, not {message:?}");
     };
     assert_eq!(data.records.len(), 1);
     let ended = async { while second.next().await.unwrap().is_ok() {} };
     let ended = tokio::time::timeout(Duration::from_secs(10), ended).await;
-    ended.expect("who held the turn is disconnected");
+    ended.expect("the holder of the overdraft slot is disconnected");
     drop((first, third));
     WAIT.until("all is given back", async || {
         harness.metric(HELD).await == 0.0

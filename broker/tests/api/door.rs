@@ -1,4 +1,4 @@
-//! Any of three brokers is the door to the whole cluster, for clients that know nothing of leaders.
+//! Any of three brokers proxies the whole cluster for clients that know nothing about leaders.
 
 use std::time::Duration;
 
@@ -23,7 +23,8 @@ use super::kafka::{Client, fetch, fetch_by, metadata, produce as produce_kafka};
 use super::produce::{stream, streamed};
 use super::*;
 
-/// Three brokers, and topics `t0` to `t2` of one partition, each led by another broker.
+/// Starts three brokers with the single-partition topics `t0` to `t2`, each led by a different
+/// broker.
 pub(super) async fn three() -> Vec<Harness> {
     let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
     let mut brokers = start(dirs.into()).await;
@@ -84,7 +85,7 @@ async fn every_broker_appends_and_reads_what_others_lead() {
             assert_eq!(listed.into_inner().partitions[0].high_watermark, end);
         }
     }
-    // What is less than was waited for comes whole, whoever leads it.
+    // With less than `min_bytes` available, all data is returned after the wait, from every leader.
     let partitions = ["t0", "t1", "t2"].map(|topic| v1::FetchPartition {
         topic: topic.to_owned(),
         position: Some(offset(0)),
@@ -226,7 +227,8 @@ async fn a_kafka_client_that_knows_one_address_reaches_the_whole_cluster() {
             assert_eq!(stored, [(0, number as i64)]);
             let (high_watermark, records) = fetch(&mut kafka, topic, number as i64, 1_000).await;
             assert_eq!(high_watermark, number as i64 + 1);
-            // Who is told of no epochs may name any, and what was waited for in vain does not hide what is there.
+            // A client that receives no epochs may send any, and a wait that times out still
+            // returns the available records.
             let partition = FetchPartition::default()
                 .with_fetch_offset(number as i64)
                 .with_current_leader_epoch(9)
@@ -280,7 +282,8 @@ async fn a_forwarded_fetch_holds_memory_for_its_answer_from_the_start() {
     assert_eq!(waits.await.unwrap().0, 1);
 }
 
-/// Else a consumer that begins at the end skips what was written before it saw the partition.
+/// Otherwise a consumer that starts at the end skips the records written before it discovered the
+/// partition.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_broker_tells_a_kafka_group_the_start_of_an_added_partition() {
     let mut brokers = three().await;

@@ -1,11 +1,11 @@
-//! What clients meet that were made from the proto files alone, with default options.
+//! The API as seen by clients generated from the proto files alone, with default options.
 
 use prost::Message as _;
 use tokio_stream::StreamExt as _;
 
 use super::*;
 
-/// What gRPC clients take in one message, unless they are told otherwise.
+/// The default maximum message size of gRPC clients.
 const CLIENT_BYTES_MAX: usize = 4 << 20;
 
 fn fetch(topic: &str, offset: i64) -> v1::FetchRequest {
@@ -46,7 +46,7 @@ async fn produce_batch(harness: &mut Harness, topic: &str, batch: Bytes) {
 async fn a_large_backlog_comes_in_answers_that_every_client_takes() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
-    // Opens to 15 MiB.
+    // Decodes to 15 MiB.
     let zeros = batch_of(Compression::Zstd, 15, 1 << 20);
     produce_batch(&mut harness, "t", zeros.bytes().clone()).await;
     for _ in 0..8 {
@@ -85,7 +85,8 @@ async fn the_exact_records_that_cannot_be_opened_are_named_and_can_be_skipped() 
     harness.produce("t", 0, &["before"]).await;
     let whole = batch_of(Compression::Gzip, 50, 100);
     let mut damaged = whole.bytes().to_vec();
-    // Behind the header and the head of the gzip stream; with a right checksum, as a broken client sends it.
+    // Corrupt the data after the batch header and the gzip header, and fix the checksum, as a
+    // broken client would.
     damaged[61 + 12..].fill(0xff);
     let crc = crc32c::crc32c(&damaged[21..]);
     damaged[17..21].copy_from_slice(&crc.to_be_bytes());

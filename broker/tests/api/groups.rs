@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use headwater_proto::v1::consume_request::Message as Say;
+use headwater_proto::v1::consume_request::Message as ClientMessage;
 use headwater_proto::v1::consume_response::Message;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_proto::v1::reset_offsets_request::To;
@@ -15,13 +15,13 @@ use tonic::{Code, Streaming};
 
 use super::*;
 
-/// A member of a group, which confirms each assignment at once.
+/// A group member that confirms each assignment immediately.
 pub(super) struct Member {
     say: mpsc::UnboundedSender<v1::ConsumeRequest>,
     hear: Streaming<v1::ConsumeResponse>,
     opened: v1::ConsumeOpened,
     epoch: i64,
-    /// What it reads, and where it goes on.
+    /// The assigned partitions, with the next offset in each.
     pub(super) reads: BTreeMap<(String, i32), i64>,
     values: Vec<String>,
 }
@@ -41,10 +41,10 @@ impl Member {
         let mut consumer = harness.consumer.clone();
         let stream = consumer.consume(UnboundedReceiverStream::new(said));
         let mut hear = stream.await?.into_inner();
-        let message = Some(Say::Open(open));
+        let message = Some(ClientMessage::Open(open));
         say.send(v1::ConsumeRequest { message }).unwrap();
         let Some(Message::Opened(opened)) = hear.next().await.unwrap()?.message else {
-            panic!("the first answer is not to the first message");
+            panic!("the first response is not Opened");
         };
         Ok(Member {
             say,
@@ -56,16 +56,16 @@ impl Member {
         })
     }
 
-    /// A stream that has ended takes nothing.
-    fn say(&self, message: Say) {
+    /// Sends a message. It is dropped if the stream has ended.
+    fn say(&self, message: ClientMessage) {
         let message = Some(message);
         drop(self.say.send(v1::ConsumeRequest { message }));
     }
 
-    /// Takes the next message; `None` at the end.
+    /// Receives and applies the next message; `None` at the end of the stream.
     async fn hear(&mut self) -> Option<Result<Message, Status>> {
         let heard = timeout(Duration::from_secs(20), self.hear.next());
-        let message = match heard.await.expect("the broker has said nothing for long")? {
+        let message = match heard.await.expect("timed out waiting for a message from the broker")? {
             Ok(response) => response.message.unwrap(),
             Err(status) => return Some(Err(status)),
         };
@@ -77,7 +77,7 @@ impl Member {
                     reads.map(|read| ((read.topic.clone(), read.partition), read.next_offset));
                 self.reads = reads.collect();
                 let epoch = self.epoch;
-                self.say(Say::Heartbeat(v1::ConsumeHeartbeat { epoch }));
+                self.say(ClientMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
             }
             Message::Data(data) => {
                 let place = self.reads.get_mut(&(data.topic.clone(), data.partition));
@@ -96,7 +96,7 @@ impl Member {
 
     pub(super) async fn hear_until(&mut self, is_there: impl Fn(&Member) -> bool) {
         while !is_there(self) {
-            self.hear().await.expect("the stream goes on").unwrap();
+            self.hear().await.expect("the stream is still open").unwrap();
         }
     }
 
@@ -104,7 +104,7 @@ impl Member {
         self.hear_until(|member| member.values.len() >= count).await;
     }
 
-    /// Commits where it is, and returns what was refused.
+    /// Commits the current positions, and returns the errors.
     pub(super) async fn commit(&mut self) -> Vec<v1::Error> {
         let offsets = self
             .reads
@@ -120,7 +120,7 @@ impl Member {
     }
 
     async fn commit_offsets(&mut self, offsets: Vec<v1::GroupOffset>) -> Vec<v1::Error> {
-        self.say(Say::Commit(v1::ConsumeCommit {
+        self.say(ClientMessage::Commit(v1::ConsumeCommit {
             request_seq: 7,
             offsets,
         }));
@@ -137,7 +137,7 @@ impl Member {
     }
 
     async fn leave(mut self) {
-        self.say(Say::Leave(v1::ConsumeLeave {}));
+        self.say(ClientMessage::Leave(v1::ConsumeLeave {}));
         while let Some(message) = self.hear().await {
             message.unwrap();
         }
@@ -189,7 +189,7 @@ async fn a_group_goes_on_where_it_was_after_a_restart() {
     assert_eq!(
         member.values,
         ["d", "e"],
-        "what was not committed comes again"
+        "uncommitted records are delivered again"
     );
 }
 
@@ -253,8 +253,8 @@ async fn a_member_that_returns_keeps_its_partitions_and_its_place() {
     .unwrap();
     back.has_values(1).await;
     assert_eq!(back.values, ["b"]);
-    // The earlier connection is told when it speaks.
-    member.say(Say::Heartbeat(v1::ConsumeHeartbeat { epoch }));
+    // The earlier connection gets an error with its next message.
+    member.say(ClientMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
     let status = loop {
         if let Err(status) = member.hear().await.expect("an error comes") {
             break status;
@@ -275,7 +275,7 @@ async fn a_member_pauses_seeks_and_reads_no_more_than_it_has_room_for() {
     let mut member = Member::join(&harness, open).await.unwrap();
     member.hear_until(|member| member.reads.len() == 2).await;
     let pause = |partitions: &[i32]| {
-        Say::Pause(v1::ConsumePause {
+        ClientMessage::Pause(v1::ConsumePause {
             partitions: match partitions {
                 [] => Vec::new(),
                 partitions => vec![v1::TopicPartitions {
@@ -286,14 +286,14 @@ async fn a_member_pauses_seeks_and_reads_no_more_than_it_has_room_for() {
         })
     };
     member.say(pause(&[0]));
-    assert!(member.commit().await.is_empty(), "the pause was heard");
+    assert!(member.commit().await.is_empty(), "the pause was processed");
     harness.produce("orders", 0, &["a"]).await;
     harness.produce("orders", 1, &["b"]).await;
     harness.produce("orders", 1, &["c"]).await;
     member.has_values(1).await;
     assert!(member.commit().await.is_empty());
-    assert_eq!(member.values, ["b"], "there is room for one message");
-    member.say(Say::Credit(v1::ConsumeCredit { bytes: 1 << 20 }));
+    assert_eq!(member.values, ["b"], "the credit allows one message");
+    member.say(ClientMessage::Credit(v1::ConsumeCredit { bytes: 1 << 20 }));
     member.has_values(2).await;
     assert_eq!(member.values, ["b", "c"]);
     member.say(pause(&[]));
@@ -303,7 +303,7 @@ async fn a_member_pauses_seeks_and_reads_no_more_than_it_has_room_for() {
         partition: 1,
         position: Some(earliest()),
     };
-    member.say(Say::Seek(seek));
+    member.say(ClientMessage::Seek(seek));
     member.has_values(5).await;
     assert_eq!(member.values, ["b", "c", "a", "b", "c"]);
 }
@@ -415,7 +415,7 @@ async fn what_makes_no_sense_is_refused_with_the_reason() {
         ),
     ] {
         let Err(status) = Member::join(&harness, open).await else {
-            panic!("{words}: it was taken");
+            panic!("{words}: the request was accepted");
         };
         assert_eq!(reason(&status), expected, "{status:?}");
         assert!(status.message().contains(words), "{}", status.message());

@@ -1,4 +1,4 @@
-//! The internal listener: waiting to be formed, the secret, and what the operator may.
+//! The internal listener: waiting to be formed, the secret, and the operator's calls.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ const CLUSTER: &str = "11111111-2222-4333-8444-555555555555";
 type Authenticated =
     InterceptedService<Channel, Box<dyn FnMut(Request<()>) -> Result<Request<()>, Status> + Send>>;
 
-/// A broker that starts, on a port known beforehand.
+/// A starting broker whose internal port is known in advance.
 struct Starting {
     dir: TempDir,
     port: u16,
@@ -68,7 +68,7 @@ fn start() -> Starting {
 }
 
 impl Starting {
-    /// A channel, as soon as the listener is there.
+    /// Connects as soon as the listener is up.
     async fn channel(&self) -> Channel {
         let address = format!("http://127.0.0.1:{}", self.port);
         let endpoint = Channel::from_shared(address).unwrap();
@@ -139,7 +139,7 @@ async fn an_unformed_broker_waits_and_is_formed_by_one_idempotent_call() {
     let Starting { dir, broker, .. } = starting;
     broker.await.unwrap().unwrap().stop().await.unwrap();
 
-    // The next start needs nobody.
+    // The next start needs no FormCluster call.
     let starting = start_on(dir);
     let running = tokio::time::timeout(Duration::from_secs(30), starting.broker);
     let running = running.await.unwrap().unwrap().unwrap();
@@ -220,8 +220,8 @@ async fn a_configuration_is_checked_with_the_words_of_a_start() {
     starting.broker.abort();
 }
 
-/// Passes bytes to `to` until told to stop, and then holds both connections open in silence, as a
-/// host does that has vanished.
+/// Forwards bytes to `to` until `silent` is set, then keeps both connections open without traffic,
+/// like a vanished host.
 async fn passing(to: u16, mut silent: tokio::sync::watch::Receiver<bool>) -> u16 {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();

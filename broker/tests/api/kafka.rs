@@ -1,4 +1,5 @@
-//! Kafka clients, by the crate kafka-protocol: what they store, find and are told, and that no foreign byte harms others.
+//! Tests with a Kafka client built on the `kafka-protocol` crate: what clients store, read and
+//! receive, and that malformed input harms no other client.
 
 mod admin;
 mod batches;
@@ -37,7 +38,7 @@ use super::{Harness, batch};
 
 const LISTEN: (&str, &str) = ("listen.kafka", "127.0.0.1:0");
 
-/// Kafka's codes for errors.
+/// Kafka's error codes.
 const UNKNOWN_TOPIC: i16 = 3;
 const OUT_OF_ORDER: i16 = 45;
 
@@ -64,7 +65,7 @@ pub(super) async fn fetch(
     fetch_by(client, topic, partition, request).await
 }
 
-/// The high watermark and the records of a partition.
+/// Fetches one partition, and returns its high watermark and records.
 pub(super) async fn fetch_by(
     client: &mut Client,
     topic: &str,
@@ -110,7 +111,7 @@ async fn batches_pass_as_they_are_and_others_read_them() {
     assert_eq!(harness.values("orders", 0).await, ["tea", "milk"]);
     let (high_watermark, read) = fetch(&mut kafka, "orders", 1, 0).await;
     assert_eq!(high_watermark, 2);
-    // Base offset and leader epoch are stamped; the rest is what was sent.
+    // The base offset and leader epoch are stamped; the rest is as sent.
     assert_eq!(read.len(), sent.bytes().len());
     assert_eq!(read[16..], sent.bytes()[16..]);
 }
@@ -197,7 +198,7 @@ async fn times_are_found_to_the_record() {
     }
     let batch = builder.build().unwrap();
     produce(&mut kafka, "t", &[batch.bytes().clone()]).await;
-    // A time, the end, the start, the largest time, and one that is not there.
+    // A timestamp, latest, earliest, the maximum timestamp, and a timestamp after all records.
     for (asked, offset, time_ms) in [
         (11, 1, 50),
         (-1, 3, -1),
@@ -238,7 +239,7 @@ async fn the_same_sequences_are_stored_once_whatever_the_bytes() {
         builder.push(&record).unwrap();
         builder.build().unwrap().bytes().clone()
     };
-    // The last one has lost those before it.
+    // The last batch skips a sequence.
     let sent = [of(0, 1), of(1, 1), of(0, 2), of(1, 2), of(3, 3)];
     let stored = produce(&mut kafka, "t", &sent).await;
     assert_eq!(stored, [(0, 0), (0, 1), (0, 0), (0, 1), (OUT_OF_ORDER, -1)]);

@@ -1,4 +1,4 @@
-//! Starting, stopping, and what a data directory remembers.
+//! Startup, shutdown, and the state that a data directory persists.
 
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ async fn a_stop_unlocks_the_directory_although_a_thread_is_late() {
     let Harness { dir, broker, .. } = Harness::start().await;
     let held = broker.facade().clone();
     std::thread::spawn(move || {
-        // The injected fault: a thread that gets no CPU.
+        // Injected fault: a thread that is starved of CPU.
         std::thread::sleep(std::time::Duration::from_secs(4));
         drop(held);
     });
@@ -92,7 +92,7 @@ async fn a_deletion_of_which_only_the_confirmation_was_lost_is_confirmed_after_a
     let Harness { dir, broker, .. } = harness;
     let id = broker.image().topics().next().unwrap().id;
     broker.stop().await.unwrap();
-    // As a crash leaves it after the last file and before the confirmation.
+    // Simulate a crash after the last file was deleted and before the confirmation.
     let disk = Arc::new(OsDisk::open(dir.path()).unwrap());
     let delete = Command::DeleteTopic(DeleteTopic { id, tiered: false });
     let mut metadata = LocalBackend::open(disk).unwrap();
@@ -188,11 +188,11 @@ async fn a_stop_tells_streams_and_ends_within_its_grace() {
     let last = reader.await.unwrap();
     assert!(
         matches!(last, Some(v1::subscribe_response::Message::Draining(_))),
-        "the last word is that the broker stops, got {last:?}"
+        "the last message must be Draining, got {last:?}"
     );
 }
 
-/// The log of partition 0 of the only topic.
+/// Returns the log file of partition 0 of the only topic.
 fn log_file(dir: &Path) -> std::path::PathBuf {
     let topic = std::fs::read_dir(dir.join("topics"))
         .unwrap()
@@ -235,7 +235,7 @@ async fn damage_that_a_reader_meets_is_a_finding_and_the_rest_is_served() {
             ("1", "2")
         );
     }
-    assert_eq!(findings(&mut harness).await, ["DATA_LOSS"], "said once");
+    assert_eq!(findings(&mut harness).await, ["DATA_LOSS"], "reported once");
     assert_eq!(
         harness
             .fetch("t", 0, offset(2))

@@ -1,6 +1,6 @@
-//! The public API against a whole broker in this process, over a real socket.
+//! Tests of the public API against a complete in-process broker, over a real socket.
 
-/// A request with these fields, and defaults for the others.
+/// Builds a message with the given fields and defaults for the rest.
 macro_rules! message {
     ($name:ident { $($field:ident: $value:expr),* }) => {{
         #[allow(clippy::needless_update, reason = "some have no other fields")]
@@ -52,7 +52,7 @@ use tonic::Status;
 use tonic::transport::Channel;
 use tonic_types::StatusExt as _;
 
-/// A broker on a directory of its own, and clients of it.
+/// A broker with its own data directory, and clients for it.
 struct Harness {
     dir: TempDir,
     broker: Running,
@@ -78,7 +78,8 @@ impl Harness {
         Harness::start_changed(dir, settings, |_| {}).await
     }
 
-    /// With settings that no file may have.
+    /// Starts a broker after `change` has modified settings that a configuration file cannot
+    /// express.
     async fn start_changed(
         dir: TempDir,
         settings: &[(&str, &str)],
@@ -110,7 +111,7 @@ impl Harness {
         }
     }
 
-    /// A clean stop, and a start on the same directory.
+    /// Stops the broker cleanly and restarts it on the same directory.
     async fn restart(self, settings: &[(&str, &str)]) -> Harness {
         let Harness { dir, broker, .. } = self;
         broker.stop().await.unwrap();
@@ -170,7 +171,7 @@ impl Harness {
         response.acks[0].base_offset
     }
 
-    /// Everything readable in one partition, from its start, without waiting.
+    /// Returns all readable values of one partition from its start, without waiting.
     async fn values(&mut self, topic: &str, partition: i32) -> Vec<String> {
         self.values_until_error(topic, partition).await.0
     }
@@ -233,7 +234,8 @@ fn broker_settings(dir: &Path, settings: &[(&str, &str)]) -> anyhow::Result<Sett
     ];
     values.extend_from_slice(settings);
     let mut settings = Settings::embedded(&values)?;
-    // A start after a kill reads them whole, and here are many.
+    // Keep journal blocks small, because recovery after a kill reads them in full and the tests
+    // start many brokers.
     settings.storage.journal_block_bytes_max = 1 << 20;
     Ok(settings)
 }
@@ -274,7 +276,7 @@ fn offset(offset: i64) -> v1::Position {
     position(v1::position::Position::Offset(offset))
 }
 
-/// The stable reason in a status.
+/// Returns the stable error reason of a status.
 fn reason(status: &Status) -> String {
     let details = status.get_error_details();
     details

@@ -11,7 +11,7 @@ use super::cluster::{empty, start, wait};
 use super::*;
 
 impl Harness {
-    /// The body of `/metrics`.
+    /// Returns the body of `/metrics`.
     pub(super) async fn scrape(&self) -> String {
         let mut stream = TcpStream::connect(self.broker.http_address())
             .await
@@ -23,7 +23,7 @@ impl Harness {
         answer.split_once("\r\n\r\n").unwrap().1.to_owned()
     }
 
-    /// Waits until one scrape has all these samples.
+    /// Waits until a single scrape contains all these samples.
     async fn reports(&self, samples: &[&str]) {
         Wait::seconds(60)
             .until("all samples are reported", async || {

@@ -1,4 +1,4 @@
-//! Data directories that earlier versions have left, see `tests/fixtures`.
+//! Data directories written by earlier versions. See `tests/fixtures`.
 
 use std::fs;
 
@@ -64,7 +64,7 @@ async fn it_gets_a_tier_as_well() {
     harness.broker.stop().await.unwrap();
 }
 
-/// A copy of a fixture.
+/// Copies a fixture into a temporary directory.
 pub(super) fn fixture(name: &str) -> TempDir {
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
     let dir = tempfile::tempdir().unwrap();
@@ -72,7 +72,7 @@ pub(super) fn fixture(name: &str) -> TempDir {
     dir
 }
 
-/// The values of the first flights of the sample.
+/// Returns the values of the first `count` flights in the sample.
 pub(super) fn flights(count: usize) -> Vec<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let sample = fs::read_to_string(root.join("../examples/data/flights-2013-01-01.ndjson"));
@@ -104,7 +104,8 @@ async fn a_killed_broker_of_level_2_opens_with_its_journal_its_tier_and_its_prod
     let partitions = status.into_inner().partitions;
     assert_eq!(partitions[1].tier_end_offset, Some(304), "{partitions:?}");
 
-    // The cash desk did not get the last answer: its batch is known, and its name leads to the same producer.
+    // The producer `till-1` missed its last response. Its retry is detected as a duplicate, and its
+    // name maps to the same producer id.
     let till = v1::Producer { id: 1001, epoch: 0 };
     let again = v1::ProduceRequest {
         topic: "kept".to_owned(),
@@ -161,7 +162,7 @@ async fn a_killed_broker_of_level_3_opens_with_its_groups() {
     harness.broker.stop().await.unwrap();
 }
 
-/// Opens the directory of version 0.1, reads what is in it, and writes one record.
+/// Opens the version 0.1 directory, verifies its contents and writes one record.
 async fn opens(settings: &[(&str, &str)]) -> Harness {
     let mut harness = Harness::start_on(fixture("data-0.1"), settings).await;
     let topics = harness

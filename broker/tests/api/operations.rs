@@ -1,4 +1,4 @@
-//! What the people who run a cluster do with its brokers, while records come.
+//! Admin operations on brokers, interleaved with produce traffic.
 
 use headwater_broker::findings::FindingReason;
 use headwater_core::ids::BrokerId;
@@ -12,7 +12,7 @@ use super::*;
 
 const PARTITIONS: i32 = 3;
 
-/// Three brokers, and a topic with two replicas of each partition.
+/// Starts three brokers and creates a topic with replication factor 2.
 async fn cluster() -> Vec<Harness> {
     let mut brokers = start(vec![empty(), empty(), empty()]).await;
     until(&brokers[0], |image| {
@@ -34,7 +34,7 @@ async fn cluster() -> Vec<Harness> {
     brokers
 }
 
-/// Waits until the metadata, as a broker knows them, are as they should be.
+/// Waits until a broker's metadata image satisfies the predicate.
 async fn until(harness: &Harness, is_so: impl Fn(&Image) -> bool) {
     let broker = harness.broker.facade();
     Wait::seconds(30)
@@ -51,7 +51,7 @@ async fn until(harness: &Harness, is_so: impl Fn(&Image) -> bool) {
         .await;
 }
 
-/// Puts a value into each partition by way of its leader.
+/// Produces a value to each partition through its leader.
 async fn produce(brokers: &mut [Harness], value: &str) {
     for partition in 0..PARTITIONS {
         let image = brokers[0].broker.image();
@@ -65,7 +65,7 @@ async fn produce(brokers: &mut [Harness], value: &str) {
     }
 }
 
-/// Waits until a broker knows that it leads.
+/// Waits until a broker knows that it leads the partition.
 async fn until_leads(brokers: &[Harness], partition: i32, leader: BrokerId) {
     let leads = |image: &Image| {
         let topic = image.topics().next().unwrap();
@@ -100,7 +100,7 @@ async fn a_broker_is_drained_comes_back_and_leaves_and_no_record_is_lost() {
     let moves = planned.into_inner().plan.unwrap().moves;
     assert_eq!((moves.len(), moves[0].leader_before), (1, broker_id));
     assert_eq!(led(&brokers[0].broker.image()), 1, "nothing has happened");
-    // Whoever is asked.
+    // Any broker accepts the request.
     brokers[1].cluster.drain_broker(drain(false)).await.unwrap();
     until(&brokers[0], |image| led(image) == 0).await;
     produce(&mut brokers, "b").await;
@@ -134,7 +134,7 @@ async fn a_broker_is_drained_comes_back_and_leaves_and_no_record_is_lost() {
     assert_eq!(values(&mut brokers, "orders", PARTITIONS).await, expected);
 }
 
-/// A broker that was retired starts again, and is neither ready nor gone.
+/// Restarts a retired broker and asserts that it keeps running but never becomes ready.
 async fn check_that_it_stays_out(retired: Harness, first: &str) {
     let Harness { dir, broker, .. } = retired;
     let http = broker.http_address().to_string();
@@ -162,7 +162,7 @@ async fn check_that_it_stays_out(retired: Harness, first: &str) {
     }
 }
 
-/// The answer to a request by HTTP; empty if nobody listens.
+/// Returns the response to an HTTP GET, or an empty string if nothing is listening.
 async fn get(address: &str, path: &str) -> String {
     let mut answer = String::new();
     if let Ok(mut stream) = TcpStream::connect(address).await {
@@ -189,7 +189,7 @@ async fn the_replacement_of_a_lost_disk_gets_its_replicas_and_the_rest_is_balanc
     assert_eq!(
         replaced.into_inner().replacement_id,
         0,
-        "nobody is there yet"
+        "no replacement has joined yet"
     );
     let leaves = |image: &Image| image.broker(old).unwrap().duty == Duty::Leaving;
     until(&brokers[0], leaves).await;

@@ -34,7 +34,7 @@ pub(super) async fn stream(
         match answer.unwrap().message.unwrap() {
             BrokerMessage::Opened(opened) => assert!(opened.credit_bytes > 0),
             BrokerMessage::Acks(some) => acks.extend(some.acks),
-            BrokerMessage::Draining(_) => panic!("nobody stops the broker"),
+            BrokerMessage::Draining(_) => panic!("the broker is not being stopped"),
         }
     }
     let outcome = |ack: v1::ProduceStreamAck| {
@@ -252,7 +252,7 @@ async fn plain_records_without_a_time_are_sent_again_without_harm() {
     for _ in 0..2 {
         let answer = harness.producer.produce(of("once")).await.unwrap();
         acks.extend(answer.into_inner().acks);
-        // The second one arrives at another time.
+        // Make the retry arrive at a later timestamp.
         while std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64 <= acks[0].append_time_ms
         {
             tokio::task::yield_now().await;

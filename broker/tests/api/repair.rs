@@ -1,4 +1,4 @@
-//! A replica with a damaged disk costs no record while other replicas are sound.
+//! A replica with a damaged disk loses no records while other replicas are intact.
 
 use std::fs;
 use std::os::unix::fs::FileExt as _;
@@ -18,7 +18,7 @@ use super::*;
 
 const VALUES: [&str; 3] = ["first", "second", "third"];
 
-/// Adds topic `t` with a batch for each of `VALUES`. The place of its leader among the brokers.
+/// Creates topic `t` with one batch for each of `VALUES`. Returns its leader's index in `brokers`.
 async fn fill(brokers: &mut [Harness]) -> usize {
     brokers[0].create("t", 1).await;
     all_in_sync(brokers).await;
@@ -59,7 +59,7 @@ fn segment(harness: &Harness) -> PathBuf {
         .join("00000000000000000000.log")
 }
 
-/// Changes one byte of the second value. Whether the file holds it.
+/// Corrupts one byte of the second value. Returns whether the file contains it.
 fn damage(path: &Path) -> bool {
     let bytes = fs::read(path).unwrap();
     let at = bytes.windows(6).rposition(|some| some == b"second");
@@ -72,7 +72,7 @@ fn has(harness: &Harness, reason: FindingReason) -> bool {
     findings.iter().any(|finding| finding.reason == reason)
 }
 
-/// Stops all brokers; their data directories.
+/// Stops all brokers and returns their data directories.
 async fn stop(brokers: Vec<Harness>) -> Vec<TempDir> {
     let stopped = brokers
         .into_iter()
@@ -83,7 +83,7 @@ async fn stop(brokers: Vec<Harness>) -> Vec<TempDir> {
     join_all(stopped).await
 }
 
-/// The cluster begins below the feature level of repairs.
+/// The cluster starts below the feature level that repairs need.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_finds_damage_gives_way_and_is_rebuilt() {
     let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("data-0.1-level-5/{broker}")));
@@ -113,13 +113,14 @@ async fn a_leader_that_finds_damage_gives_way_and_is_rebuilt() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_log_does_not_open_gives_way_and_returns_after_a_restart() {
     let mut brokers = start(vec![empty(), empty(), empty()]).await;
-    // The files of a topic cannot be created while a file stands in the place of their directory.
+    // A regular file at the path of the topics directory prevents the topic's files from being
+    // created.
     let topics = brokers[0].dir.path().join("topics");
     drop(fs::remove_dir(&topics));
     fs::write(&topics, "").unwrap();
     brokers[1].create("t", 1).await;
     let broken = own(&brokers[0]);
-    assert_eq!(partition(&brokers[1]).replicas[0], broken, "it was to lead");
+    assert_eq!(partition(&brokers[1]).replicas[0], broken, "it is the preferred leader");
     for broker in &brokers {
         wait(broker, "t", |partition| partition.offline == [broken]).await;
         broker.broker.metadata().carried_out().await;
@@ -133,7 +134,7 @@ async fn a_leader_whose_log_does_not_open_gives_way_and_returns_after_a_restart(
     assert_eq!(brokers[0].values("t", 0).await, VALUES);
 }
 
-/// Were it elected with a log that has become shorter, the other replica would cut its own to match.
+/// If it were elected with a shortened log, the other replica would truncate its own to match.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_is_not_elected_after_a_power_cut_that_damaged_its_journal() {
     let mut brokers = start(vec![empty(), empty(), empty()]).await;
@@ -217,7 +218,7 @@ async fn a_replica_that_was_rebuilt_under_load_leads_again() {
     assert_eq!(
         partition(&brokers[leader]).isr.len(),
         3,
-        "a follower got no answer"
+        "a follower got no response"
     );
     assert_eq!(brokers[leader].values("t", 0).await[..3], VALUES);
 }

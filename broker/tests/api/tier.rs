@@ -1,4 +1,4 @@
-//! Records beyond the broker's disk: uploaded, dropped locally, read back as if nothing had happened.
+//! Tiered storage: records are uploaded, dropped locally, and read back unchanged.
 
 mod budget;
 mod environment;
@@ -30,23 +30,23 @@ use tonic::transport::Channel;
 use super::s3_server::S3Server;
 use super::{Harness, earliest, offset, reason};
 
-/// What is quick enough for a test.
+/// Intervals short enough for a test.
 const QUICK: [(&str, &str); 3] = [
     ("tier.commit_interval", "250ms"),
     ("storage.retention_check_interval", "200ms"),
     ("tier.gc_grace", "1m"),
 ];
 
-/// The tier in the data directory.
+/// Settings for a tier in the data directory.
 pub(super) const FS: [(&str, &str); 4] = [("tier.url", "fs:"), QUICK[0], QUICK[1], QUICK[2]];
 
-/// The smallest segment that a topic may have.
+/// The smallest segment size that a topic may have.
 const SEGMENT_BYTES: i64 = 64 << 10;
 
-/// Longer than anything here takes on a busy machine.
+/// Longer than any of these tests takes on a busy machine.
 pub(super) const WAIT: Wait = Wait::seconds(180);
 
-/// A bucket, and what a broker needs to know of it.
+/// A mock S3 bucket with its credentials.
 struct Bucket {
     server: S3Server,
     credentials: TempDir,
@@ -74,19 +74,20 @@ impl Bucket {
         settings
     }
 
-    /// A broker with this bucket, on a directory of its own.
+    /// Starts a broker with this bucket, on a new directory.
     async fn broker(&self) -> Harness {
         let settings = self.settings();
         Harness::start_with(&borrowed(&settings)).await
     }
 
-    /// A stop of the broker, and a start with this bucket.
+    /// Stops the broker and starts it with this bucket.
     async fn restart(&self, harness: Harness) -> Harness {
         let settings = self.settings();
         harness.restart(&borrowed(&settings)).await
     }
 
-    /// A broker with so many records in the topic `t`, all but the last segment in this bucket and none in memory.
+    /// Starts a broker with `records` records in topic `t`. All but the last segment are only in
+    /// this bucket, and nothing is cached.
     async fn cold(&self, records: usize) -> Harness {
         let mut harness = self.broker().await;
         harness.create_with("t", 1, small_segments()).await.unwrap();
@@ -95,7 +96,7 @@ impl Bucket {
         self.restart(harness).await
     }
 
-    /// Keys of the segments' objects, in order.
+    /// Returns the keys of the segment objects, in order.
     fn segments(&self) -> Vec<String> {
         let keys = self.server.keys().into_iter();
         keys.filter(|key| is_segment(key)).collect()
@@ -112,19 +113,19 @@ fn borrowed(settings: &[(String, String)]) -> Vec<(&str, &str)> {
 pub(super) fn small_segments() -> v1::TopicConfig {
     v1::TopicConfig {
         segment_bytes: Some(SEGMENT_BYTES),
-        // Copies go as soon as they may.
+        // Drop local copies as soon as they are uploaded.
         local_retention_bytes: Some(0),
         ..v1::TopicConfig::default()
     }
 }
 
-/// `<base offset>-<epoch>-<upload>` below the number of a partition.
+/// Whether the key ends in `<base offset>-<epoch>-<upload>` below a partition's number.
 fn is_segment(key: &str) -> bool {
     let name = key.rsplit('/').next().unwrap_or_default();
     name.len() == 20 + 1 + 10 + 1 + 36 && !key.contains("/page/")
 }
 
-/// Files of the tier in a data directory.
+/// Returns the files of the tier in a data directory.
 fn files(dir: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut dirs = vec![dir.join("tier")];
@@ -158,7 +159,7 @@ fn values(range: std::ops::Range<usize>) -> Vec<String> {
     range.map(value).collect()
 }
 
-/// No object has the base offset of another: nothing was uploaded twice.
+/// Asserts that no two objects have the same base offset, so nothing was uploaded twice.
 fn assert_no_twins(segments: &[String]) {
     let upload = "-00000000-0000-0000-0000-000000000000".len();
     let ids = segments.iter().map(|key| &key[..key.len() - upload]);
@@ -184,13 +185,14 @@ impl Harness {
         status.into_inner().partitions
     }
 
-    /// Waits until everything sealed is in the tier, and until nothing but the active segment is left on the disk.
+    /// Waits until all sealed segments are in the tier and only the active segment is left on the
+    /// disk.
     pub(super) async fn settle(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
         self.settle_if(topic, |partition| partition.local_bytes <= SEGMENT_BYTES)
             .await
     }
 
-    /// Waits until everything sealed is in the tier.
+    /// Waits until all sealed segments are in the tier.
     async fn upload(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
         self.settle_if(topic, |_| true).await
     }
@@ -211,7 +213,8 @@ impl Harness {
         .await
     }
 
-    /// Reads on from a position until an error or the end; how far it came, and what stopped it.
+    /// Reads from `from` until an error or the end. Returns the values, the next offset and the
+    /// error.
     async fn read_on(
         &mut self,
         topic: &str,
@@ -233,7 +236,7 @@ impl Harness {
         }
     }
 
-    /// What a metric without labels says now.
+    /// Returns the current value of a metric without labels.
     pub(super) async fn metric(&self, name: &str) -> f64 {
         let answer = self.scrape().await;
         let mut samples = answer.lines().filter_map(|line| line.split_once(' '));
@@ -242,7 +245,8 @@ impl Harness {
         value.parse().unwrap()
     }
 
-    /// A client with a connection of its own: what waits on others is not before it.
+    /// Returns a client with its own connection, so that other clients' stalled calls do not block
+    /// it.
     async fn reader(&self) -> ConsumerServiceClient<Channel> {
         let address = format!("http://{}", self.broker.client_address());
         let channel = Channel::from_shared(address).unwrap().connect().await;

@@ -1,18 +1,19 @@
-//! Compares the queries of the Helm chart with scraped metrics. The tests of the broker and of the operator share it.
+//! Checks the Helm chart's queries against scraped metrics. Shared by the broker's and the
+//! operator's tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-/// Words of PromQL that are no metric, although no parenthesis follows them.
+/// PromQL keywords that may appear without a following parenthesis and are not metric names.
 const KEYWORDS: [&str; 7] = ["sum", "max", "min", "count", "and", "or", "unless"];
 
-/// A file of the repository.
+/// Reads a file by its path relative to the repository root.
 pub(crate) fn read(path: &str) -> String {
     std::fs::read_to_string(format!("{}/../{path}", env!("CARGO_MANIFEST_DIR"))).expect(path)
 }
 
-/// The PodMonitor for brokers, without the lines that Helm fills in.
+/// Returns the brokers' PodMonitor, without its templated lines.
 pub(crate) fn broker_pod_monitor() -> Value {
     let template = read("charts/headwater/templates/broker-pod-monitor.yaml");
     let fixed: Vec<_> = template
@@ -74,7 +75,7 @@ fn collect(value: &Value, queries: &mut Vec<Query>) {
     }
 }
 
-/// The values of each label. A label of the scrape target has none here, and matches any value.
+/// The values of each label. A scrape target label has an empty set and matches any value.
 type Labels = BTreeMap<String, BTreeSet<String>>;
 
 /// The metrics of one target, as Prometheus stores them.

@@ -1,14 +1,13 @@
-//! What the server answers: XML, headers, and the codes of S3's errors.
+//! The server's responses: XML bodies, headers and S3 error codes.
 
 use bytes::Bytes;
 use http::{HeaderValue, Response, StatusCode, header};
 use http_body_util::Full;
 use serde::Serialize;
 
-/// An answer on its way.
 pub(super) type Answer = Response<Full<Bytes>>;
 
-/// An error, by S3's code for it.
+/// An S3 error, identified by its code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Refused(pub(super) &'static str);
 
@@ -46,7 +45,7 @@ impl From<Refused> for Answer {
     }
 }
 
-/// 200 with a document.
+/// Returns 200 with an XML document.
 pub(super) fn xml(document: &impl Serialize) -> Answer {
     let text = quick_xml::se::to_string(document).expect("plain data");
     let mut answer = with_body(text.into());
@@ -55,12 +54,12 @@ pub(super) fn xml(document: &impl Serialize) -> Answer {
     answer
 }
 
-/// 200 with these bytes.
+/// Returns 200 with the given body.
 pub(super) fn with_body(bytes: Bytes) -> Answer {
     Response::new(Full::new(bytes))
 }
 
-/// 200 with a web page.
+/// Returns 200 with an HTML page.
 pub(super) fn page() -> Answer {
     let mut answer = with_body(Bytes::from_static(
         b"<html><body>Please log in</body></html>",
@@ -70,7 +69,7 @@ pub(super) fn page() -> Answer {
     answer
 }
 
-/// 204.
+/// Returns 204.
 pub(super) fn nothing() -> Answer {
     let mut answer = with_body(Bytes::new());
     *answer.status_mut() = StatusCode::NO_CONTENT;

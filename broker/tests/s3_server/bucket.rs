@@ -1,4 +1,4 @@
-//! The bucket: what S3 promises of one, in memory.
+//! An in-memory bucket with S3 semantics.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
@@ -13,10 +13,10 @@ use super::answer::{Answer, Refused, nothing, page, with_body, xml};
 use super::fault::{Fault, Strike};
 use super::request::Request;
 
-/// No part but the last may be smaller.
+/// Minimum size of every part except the last.
 const PART_BYTES_MIN: usize = 5 << 20;
 
-/// What is there, and what is ordered.
+/// The bucket's contents and the injected faults.
 pub(super) struct State {
     pub(super) objects: BTreeMap<String, Stored>,
     pub(super) uploads: BTreeMap<String, BTreeMap<u32, Bytes>>,
@@ -24,7 +24,7 @@ pub(super) struct State {
     pub(super) requests: BTreeMap<&'static str, u64>,
     pub(super) page_objects: usize,
     pub(super) ignores_conditions: bool,
-    /// Requests that [`Strike::Slow`] holds up, now and at most.
+    /// Current and peak number of requests that [`Strike::Slow`] delays.
     slow_now: usize,
     pub(super) slow_at_once: usize,
     uploads_begun: u64,
@@ -52,10 +52,10 @@ impl Default for State {
     }
 }
 
-/// An operation of S3.
+/// The handler of an S3 operation.
 type Operation = fn(&mut State, &Request) -> Result<Answer, Refused>;
 
-/// The operation that a request asks for, and its name.
+/// Returns the name and handler of the operation that a request invokes.
 fn operation(request: &Request) -> Result<(&'static str, Operation), Refused> {
     let asks = |name: &str| request.query.contains_key(name);
     let on_bucket = request.key.is_empty();
@@ -74,7 +74,7 @@ fn operation(request: &Request) -> Result<(&'static str, Operation), Refused> {
     })
 }
 
-/// Counts the request, lets what is ordered strike, or does it.
+/// Counts the request, then applies a matching fault or executes the operation.
 pub(super) async fn answer(state: &Arc<Mutex<State>>, request: &Request) -> Answer {
     let act = |act: Operation| {
         let outcome = act(&mut state.lock().unwrap(), request);
@@ -126,7 +126,7 @@ impl State {
         stored.bytes = bytes.into();
     }
 
-    /// Puts an object, if the request's condition holds. Its ETag.
+    /// Stores an object if the request's precondition holds, and returns its ETag.
     fn put(&mut self, request: &Request, bytes: Bytes) -> Result<String, Refused> {
         let only_if_absent = request.header("if-none-match") == "*";
         let is_there = self.objects.contains_key(&request.key);
@@ -267,7 +267,8 @@ impl State {
         let by_folder = asked("delimiter").is_some();
         let page = asked("max-keys").and_then(|most| most.parse().ok());
         let page = page.unwrap_or(1000).min(self.page_objects);
-        // A token of ours is the last key of the page before, or behind all keys of its last folder.
+        // The continuation token is the previous page's last key, or a key after all those in its
+        // last directory.
         let after = asked("continuation-token").or(asked("start-after"));
         let mut from = match after.filter(|after| **after >= prefix) {
             Some(after) => Bound::Excluded(after.clone()),
@@ -335,7 +336,8 @@ fn with_headers(bytes: Bytes, headers: impl IntoIterator<Item = (HeaderName, Str
     answer
 }
 
-/// `bytes=2-5` of so many; nothing where it begins behind the end.
+/// Parses a range such as `bytes=2-5` for an object of `length` bytes. Returns `None` if it starts
+/// past the end.
 fn range_of(text: &str, length: usize) -> Option<Range<usize>> {
     let (first, last) = text.strip_prefix("bytes=")?.split_once('-')?;
     let start = first.parse().ok()?;
@@ -346,7 +348,7 @@ fn range_of(text: &str, length: usize) -> Option<Range<usize>> {
     (start < end).then_some(start..end)
 }
 
-/// The server refuses what was damaged on the way.
+/// Rejects a body that was corrupted in transit.
 fn check_crc32c(request: &Request) -> Result<(), Refused> {
     use base64::Engine as _;
     let sum = crc32c::crc32c(&request.body).to_be_bytes();

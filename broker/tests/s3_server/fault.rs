@@ -1,29 +1,29 @@
-//! Faults to order.
+//! Injectable faults.
 
 use std::time::Duration;
 
-/// What happens to a request instead of what should.
+/// The effect of a fault on a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Strike {
-    /// 500 InternalError, without an effect.
+    /// 500 InternalError. The operation is not executed.
     Broken,
-    /// 503 SlowDown, without an effect.
+    /// 503 SlowDown. The operation is not executed.
     Throttled,
     /// 403 AccessDenied.
     Denied,
-    /// This error of S3, without an effect.
+    /// The given S3 error code. The operation is not executed.
     Says(&'static str),
-    /// 200 and a web page, as a login page or a proxy answers.
+    /// 200 with an HTML page, as from a login portal or a proxy.
     Page,
-    /// No answer ever, without an effect.
+    /// Never responds. The operation is not executed.
     Hang,
-    /// The effect, but 500 for an answer.
+    /// Executes the operation but responds with 500.
     LostAnswer,
-    /// All as it should be, after a while.
+    /// Executes the operation normally after a delay.
     Slow(Duration),
 }
 
-/// Requests that fail.
+/// A fault and the requests that it applies to.
 #[derive(Clone, Debug)]
 pub(crate) struct Fault {
     strike: Strike,
@@ -34,7 +34,7 @@ pub(crate) struct Fault {
 }
 
 impl Fault {
-    /// Every request fails from now on.
+    /// Fails every request.
     pub(crate) fn every(strike: Strike) -> Fault {
         Fault {
             strike,
@@ -45,7 +45,7 @@ impl Fault {
         }
     }
 
-    /// Every request of an operation of S3 fails from now on.
+    /// Fails every request for an S3 operation.
     pub(crate) fn every_of(strike: Strike, operation: &'static str) -> Fault {
         Fault {
             operation: Some(operation),
@@ -53,7 +53,7 @@ impl Fault {
         }
     }
 
-    /// The next request of an operation of S3, by its name (`PutObject`), fails.
+    /// Fails the next request for an S3 operation, such as `PutObject`.
     pub(crate) fn once(strike: Strike, operation: &'static str) -> Fault {
         Fault {
             operation: Some(operation),
@@ -62,7 +62,7 @@ impl Fault {
         }
     }
 
-    /// Only requests of keys (or prefixes of listings) with this text in them.
+    /// Restricts the fault to requests whose key or listing prefix contains `part`.
     pub(crate) fn on_key(self, part: &str) -> Fault {
         Fault {
             key_part: part.to_owned(),
@@ -70,7 +70,7 @@ impl Fault {
         }
     }
 
-    /// So many matching requests go well first.
+    /// Lets this many matching requests succeed first.
     pub(crate) fn after(self, requests: u64) -> Fault {
         Fault {
             skip: requests,
@@ -78,7 +78,7 @@ impl Fault {
         }
     }
 
-    /// So many matching requests fail.
+    /// Fails this many matching requests.
     pub(crate) fn times(self, requests: u64) -> Fault {
         Fault {
             times: requests,
@@ -86,7 +86,7 @@ impl Fault {
         }
     }
 
-    /// Counts a request; what strikes it.
+    /// Counts a request and returns the fault to apply to it, if any.
     pub(super) fn check(&mut self, operation: &str, key: &str) -> Option<Strike> {
         let matches =
             self.operation.is_none_or(|wanted| wanted == operation) && key.contains(&self.key_part);

@@ -1,5 +1,6 @@
-//! An S3 server in this process: objects in memory, conditional writes, multipart uploads, small pages, and faults to
-//! order. For every integration test that wants a bucket (`#[path = "…/s3_server/mod.rs"] mod s3_server;`).
+//! An in-process S3 server with in-memory objects, conditional writes, multipart uploads,
+//! configurable page sizes and fault injection. Integration tests that need a bucket include it
+//! with `#[path = "…/s3_server/mod.rs"] mod s3_server;`.
 #![allow(dead_code, unused_imports, reason = "each test uses a part of it")]
 
 mod answer;
@@ -24,10 +25,10 @@ use answer::Answer;
 use bucket::State;
 use request::Request;
 
-/// The bucket that is there.
+/// Name of the only bucket.
 pub(crate) const BUCKET: &str = "tier";
 
-/// A server with one bucket. It ends when this is dropped.
+/// A server with one bucket. Stops on drop.
 pub(crate) struct S3Server {
     address: SocketAddr,
     access_key: String,
@@ -37,10 +38,10 @@ pub(crate) struct S3Server {
     _tasks: JoinSet<()>,
 }
 
-/// The one key that is good, which may change: access key and secret.
+/// The currently valid access key and secret.
 type Keys = Arc<Mutex<(String, String)>>;
 
-/// Answers one request, whatever is wrong with it.
+/// Handles one request, including invalid ones.
 async fn answer(
     request: http::Request<hyper::body::Incoming>,
     keys: Keys,
@@ -74,7 +75,7 @@ impl S3Server {
                     let served = http1::Builder::new()
                         .timer(TokioTimer::new())
                         .serve_connection(TokioIo::new(stream), service);
-                    // A client that goes in the middle is no matter here.
+                    // Ignore clients that disconnect mid-request.
                     drop(served.await);
                 });
             }
@@ -89,7 +90,7 @@ impl S3Server {
         }
     }
 
-    /// What `tier.url` is for objects below `prefix`.
+    /// Returns the `tier.url` for objects under `prefix`.
     pub(crate) fn url(&self, prefix: &str) -> String {
         format!(
             "s3://{BUCKET}/{prefix}?region=us-east-1&endpoint=http://{}",
@@ -105,47 +106,47 @@ impl S3Server {
         &self.secret_key
     }
 
-    /// Writes the files that `tier.credentials_dir` is to have.
+    /// Writes the credential files for `tier.credentials_dir`.
     pub(crate) fn write_credentials(&self, dir: &Path) {
         let (access_key, secret_key) = self.keys.lock().unwrap().clone();
         std::fs::write(dir.join("access_key_id"), access_key).unwrap();
         std::fs::write(dir.join("secret_access_key"), secret_key).unwrap();
     }
 
-    /// From now on only this key is good.
+    /// Replaces the valid credentials.
     pub(crate) fn rotate_keys(&self, access_key: &str, secret_key: &str) {
         *self.keys.lock().unwrap() = (access_key.to_owned(), secret_key.to_owned());
     }
 
-    /// Orders a fault; those ordered first strike first.
+    /// Injects a fault. Faults are matched in the order of injection.
     pub(crate) fn inject(&self, fault: Fault) {
         self.state.lock().unwrap().faults.push(fault);
     }
 
-    /// Heals everything.
+    /// Removes all injected faults.
     pub(crate) fn clear_faults(&self) {
         let mut state = self.state.lock().unwrap();
         state.faults.clear();
         state.slow_at_once = 0;
     }
 
-    /// From now on conditions on writes are ignored, as old servers do.
+    /// Makes the server ignore write conditions, as old servers do.
     pub(crate) fn ignore_conditions(&self) {
         self.state.lock().unwrap().ignores_conditions = true;
     }
 
-    /// Objects on one page of a listing at most.
+    /// Sets the maximum number of objects per listing page.
     pub(crate) fn set_page(&self, objects: usize) {
         self.state.lock().unwrap().page_objects = objects;
     }
 
-    /// Requests so far of an operation of S3, by its name: `GetObject`.
+    /// Returns the number of requests so far for an S3 operation, such as `GetObject`.
     pub(crate) fn requests(&self, operation: &str) -> u64 {
         let state = self.state.lock().unwrap();
         state.requests.get(operation).copied().unwrap_or_default()
     }
 
-    /// The most requests that slowness held up at one time since faults were cleared.
+    /// Returns the peak number of concurrently delayed requests since faults were last cleared.
     pub(crate) fn slow_at_once(&self) -> usize {
         self.state.lock().unwrap().slow_at_once
     }
@@ -155,12 +156,12 @@ impl S3Server {
         self.state.lock().unwrap().objects.keys().cloned().collect()
     }
 
-    /// Multipart uploads that were neither completed nor aborted.
+    /// Returns the number of multipart uploads that were neither completed nor aborted.
     pub(crate) fn uploads(&self) -> usize {
         self.state.lock().unwrap().uploads.len()
     }
 
-    /// Takes an object away behind everybody's back.
+    /// Deletes an object out of band, to simulate its loss.
     pub(crate) fn lose(&self, key: &str) {
         assert!(self.state.lock().unwrap().objects.remove(key).is_some());
     }

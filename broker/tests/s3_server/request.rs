@@ -1,4 +1,4 @@
-//! A request as S3 reads it: what it is about, and whether its signature holds.
+//! Parses an S3 request and verifies its signature.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use ring::{digest, hmac};
 use super::BUCKET;
 use super::answer::Refused;
 
-/// What a signature leaves as it is.
+/// The characters that Signature Version 4 percent-encodes.
 const VALUE: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
@@ -22,7 +22,7 @@ const PATH: &AsciiSet = &VALUE.remove(b'/');
 /// A request to the bucket.
 pub(super) struct Request {
     pub(super) method: Method,
-    /// Of the object; empty for the bucket itself.
+    /// The object key. Empty for requests to the bucket itself.
     pub(super) key: String,
     pub(super) query: BTreeMap<String, String>,
     pub(super) headers: HeaderMap,
@@ -30,7 +30,7 @@ pub(super) struct Request {
 }
 
 impl Request {
-    /// Reads a request that this key has signed.
+    /// Parses a request and verifies that it was signed with the given credentials.
     pub(super) fn read(
         parts: Parts,
         body: Bytes,
@@ -59,7 +59,7 @@ impl Request {
         }
     }
 
-    /// A header, or nothing.
+    /// Returns a header's value, or an empty string if it is absent.
     pub(super) fn header(&self, name: &str) -> &str {
         let value = self.headers.get(name);
         value
@@ -67,7 +67,7 @@ impl Request {
             .unwrap_or_default()
     }
 
-    /// Signature Version 4, computed anew.
+    /// Verifies the request's Signature Version 4.
     fn check_signature(&self, path: &str, access_key: &str, secret: &str) -> Result<(), Refused> {
         let given = self.header("authorization");
         let field = |name: &str| {

@@ -1,4 +1,5 @@
-//! What Azure does otherwise: it cannot list from a key on, and some accounts have folders.
+//! Azure's differences: it cannot start a listing at a key, and some accounts have real
+//! directories.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,7 +24,7 @@ fn open(server: &AzureServer) -> (Arc<dyn Store>, TempDir) {
     (store.unwrap(), credentials)
 }
 
-/// Objects of a topic, most of them of its one partition.
+/// Creates a topic's objects, most of them for its only partition.
 fn fill(server: &AzureServer, topic: u128, objects: usize) {
     let prefix = format!("{CLUSTER}/{}", Uuid::from_u128(topic));
     server.put(&format!("{prefix}/topic-{:020}", 7));
@@ -42,7 +43,7 @@ async fn what_is_in_a_container_is_found_by_its_folders_and_not_object_by_object
     assert_eq!(bucket::clusters(&*store).await.unwrap(), [CLUSTER]);
     let topics = bucket::topics(&*store, CLUSTER).await.unwrap();
     assert_eq!(topics.len(), 3);
-    // One for the clusters, one for the topics, and one for the own objects of each.
+    // One listing for the clusters, one for the topics, and one for each topic's own objects.
     assert_eq!(server.listings(), 2 + 3);
 }
 
@@ -61,7 +62,7 @@ async fn a_long_listing_costs_as_many_requests_as_it_has_pages() {
     assert_eq!(seen, 2_000);
     let listings = server.listings();
     assert!(listings <= 2_000 / 100 + 1, "{listings}");
-    // Not from where another one has ended.
+    // A listing does not depend on where a previous one ended.
     let behind = store.list("", last.as_deref(), 10).await.unwrap();
     assert_eq!(behind, []);
     assert_eq!(store.list("", None, 10).await.unwrap().len(), 10);
@@ -97,7 +98,7 @@ async fn a_deleted_topic_goes_from_an_account_that_lists_folders_as_blobs() {
     assert_eq!(server.blobs(), before - 30);
     let topics = bucket::topics(&*store, CLUSTER).await.unwrap();
     let topics: Vec<Uuid> = topics.into_iter().map(|(id, _)| id).collect();
-    assert_eq!(topics, [Uuid::from_u128(3)], "its folder is no topic");
+    assert_eq!(topics, [Uuid::from_u128(3)], "an empty directory is not a topic");
 }
 
 #[tokio::test]

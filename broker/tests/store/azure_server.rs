@@ -1,5 +1,5 @@
-//! A container of Azure Blob Storage in this process, as far as small objects need it. It counts listings, and may be of an
-//! account with a hierarchical namespace, which no emulator has.
+//! An in-process Azure Blob Storage container, sufficient for small objects. It counts listings and
+//! can simulate an account with a hierarchical namespace, which no emulator does.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::SocketAddr;
@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 
 const CONTAINER: &str = "tier";
 
-/// A server with one container. It ends when this is dropped.
+/// A server with one container. Stops on drop.
 pub(crate) struct AzureServer {
     address: SocketAddr,
     state: Arc<Mutex<State>>,
@@ -30,7 +30,7 @@ pub(crate) struct AzureServer {
 #[derive(Default)]
 struct State {
     blobs: BTreeMap<String, Bytes>,
-    /// Of an account that has any; they stay when they are empty.
+    /// Set for an account with a hierarchical namespace, where empty directories persist.
     folders: Option<BTreeSet<String>>,
     page: usize,
     listings: usize,
@@ -38,7 +38,7 @@ struct State {
 }
 
 impl AzureServer {
-    /// With so many entries on a page of a listing.
+    /// Starts a server with `page` entries per listing page.
     pub(crate) async fn start(page: usize) -> AzureServer {
         let state = Arc::new(Mutex::new(State {
             page,
@@ -72,23 +72,23 @@ impl AzureServer {
         }
     }
 
-    /// What `tier.url` is.
+    /// Returns the `tier.url`.
     pub(crate) fn url(&self) -> String {
         let address = self.address;
         format!("azblob://{CONTAINER}/p?account=acme&endpoint=http://{address}/acme")
     }
 
-    /// Writes the files that `tier.credentials_dir` is to have. Any key is good.
+    /// Writes the credential files for `tier.credentials_dir`. The server accepts any key.
     pub(crate) fn write_credentials(&self, dir: &Path) {
         std::fs::write(dir.join("account_key"), "a2V5").unwrap();
     }
 
-    /// From now on folders are kept, and shown as blobs without bytes.
+    /// Enables the hierarchical namespace: directories persist and are listed as empty blobs.
     pub(crate) fn keep_folders(&self) {
         self.state.lock().unwrap().folders = Some(BTreeSet::new());
     }
 
-    /// From now on there is no container.
+    /// Deletes the container.
     pub(crate) fn remove_container(&self) {
         self.state.lock().unwrap().is_gone = true;
     }
@@ -98,12 +98,12 @@ impl AzureServer {
         self.state.lock().unwrap().put(key, Bytes::new());
     }
 
-    /// Blobs, without folders.
+    /// Returns the number of blobs, excluding directories.
     pub(crate) fn blobs(&self) -> usize {
         self.state.lock().unwrap().blobs.len()
     }
 
-    /// Requests of listings since this was last asked.
+    /// Returns the number of listing requests since the last call.
     pub(crate) fn listings(&self) -> usize {
         std::mem::take(&mut self.state.lock().unwrap().listings)
     }
@@ -201,7 +201,7 @@ impl State {
             Some(marker) => Bound::Excluded(marker.clone()),
             None => Bound::Unbounded,
         };
-        // All names, and whether each is a blob.
+        // All names, each with whether it is a blob.
         let blobs = self.blobs.keys().map(|key| (key.clone(), true));
         let folders = self.folders.iter().flatten();
         let folders = folders.map(|folder| (folder.clone(), false));
@@ -267,7 +267,7 @@ struct Properties {
     last_modified: String,
     #[serde(rename = "Content-Length")]
     content_length: usize,
-    /// What Azure computes of a blob, and not of a folder.
+    /// Azure computes this for blobs but not for directories.
     #[serde(rename = "Content-MD5")]
     content_md5: &'static str,
 }

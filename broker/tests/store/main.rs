@@ -1,4 +1,4 @@
-//! The tier's stores against an S3 server in this process, over a real socket.
+//! Tests of the tier's stores against an in-process S3 server, over a real socket.
 
 mod azure;
 mod azure_server;
@@ -38,7 +38,7 @@ impl Harness {
     fn open(&self, prefix: &str) -> Arc<dyn Store> {
         let options = StoreOptions {
             attempt_timeout: Duration::from_secs(10),
-            // What is left of an upload when it is closed, parts and end, shares them.
+            // Shared by the remaining parts and the completion request when an upload is closed.
             retries_max: 4,
             retry_delay_min: Duration::from_millis(1),
             retry_delay_max: Duration::from_millis(10),
@@ -71,7 +71,7 @@ fn big() -> Bytes {
 #[tokio::test]
 async fn s3_keeps_the_contract() {
     let harness = Harness::start().await;
-    // Pages so small that every listing has several.
+    // Small pages, so that every listing has several.
     harness.server.set_page(3);
     let made = Cell::new(0);
     suite::run(async || {
@@ -82,7 +82,7 @@ async fn s3_keeps_the_contract() {
     let uploads = harness.server.uploads();
     assert!(
         uploads <= 1,
-        "{uploads}: only what was dropped without a word"
+        "{uploads}: only the upload dropped without an abort may remain"
     );
 }
 
@@ -106,7 +106,7 @@ async fn a_sound_bucket_passes_the_probe_and_keeps_nothing_of_it() {
         .await
         .unwrap();
     assert!(harness.server.keys().is_empty());
-    // Nor does a lost answer deceive it.
+    // A lost response does not make the probe fail.
     harness
         .server
         .inject(Fault::once(Strike::LostAnswer, "PutObject"));
@@ -190,7 +190,7 @@ async fn changed_credentials_count_without_a_restart() {
     let error = store.put_if_absent("2", Bytes::new()).await.unwrap_err();
     assert_eq!(error.kind, StoreErrorKind::Denied, "{error}");
     harness.server.write_credentials(harness.credentials.path());
-    // The next call looks at the files, for the last was denied.
+    // The next call rereads the files, because the last one was denied.
     assert_eq!(store.read("1", 0..9).await.unwrap(), "x");
     store.put_if_absent("2", Bytes::new()).await.unwrap();
 }

@@ -1,4 +1,5 @@
-//! What makes a bucket describe itself: metadata snapshots and topic objects; and finding the way in a bucket alone.
+//! Makes a bucket self-describing: writes metadata snapshots and topic objects, and finds them
+//! again without the cluster.
 
 use bytes::Bytes;
 use headwater_log::PartitionKey;
@@ -18,33 +19,33 @@ const SNAPSHOT: [u8; 4] = *b"HWTI";
 const TOPIC: [u8; 4] = *b"HWTT";
 const GROUPS: [u8; 4] = *b"HWTG";
 
-/// Snapshots that are kept: the newest counts, the others are for the case that it cannot be read.
+/// Number of snapshots kept. The older ones are fallbacks in case the newest is unreadable.
 const SNAPSHOTS_KEPT: usize = 8;
 
-/// Objects of one coordinator of groups that are kept, likewise.
+/// Number of objects kept per group coordinator, for the same reason.
 const GROUPS_KEPT: usize = 2;
 
-/// Objects of one topic that are kept, likewise.
+/// Number of objects kept per topic, for the same reason.
 const TOPIC_OBJECTS_KEPT: usize = 4;
 
-/// The newest manifest is looked for among so many of the highest numbers: each deposed leader leaves one behind at most.
+/// Number of highest-numbered manifests searched for the newest. Each deposed leader leaves at most
+/// one behind.
 const MANIFESTS_LOOKED_AT: usize = 16;
 
-/// Largest snapshot: an image at its bound.
+/// Maximum snapshot size: that of the largest possible image.
 const SNAPSHOT_BYTES_MAX: u64 = 8 * FRAME_BYTES_MAX;
 
-/// An encoded state as of a revision: of the metadata, or of what groups have committed.
+/// The encoded metadata, or committed group offsets, as of a revision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snapshot {
-    /// The revision.
     pub revision: u64,
-    /// The state, as its owner encodes it.
+    /// Opaque to this crate.
     pub image: Bytes,
 }
 
 impl Tier {
-    /// Writes a metadata snapshot, and deletes all but the newest few. One that is there already is no error: the same
-    /// revision is the same image.
+    /// Writes a metadata snapshot and deletes all but the newest few. Idempotent: the same revision
+    /// is the same image.
     pub async fn put_snapshot(&self, snapshot: &Snapshot) -> Result<(), TierError> {
         let cluster = self.cluster();
         let message = wire::Snapshot {
@@ -58,7 +59,8 @@ impl Tier {
             .await
     }
 
-    /// Writes what the groups of a coordinator have committed, and deletes all but the newest before.
+    /// Writes the committed offsets of a coordinator's groups, and deletes all but the previous
+    /// version.
     pub async fn put_groups(&self, partition: u32, snapshot: &Snapshot) -> Result<(), TierError> {
         let cluster = self.cluster();
         let message = wire::Snapshot {
@@ -72,11 +74,11 @@ impl Tier {
             .await
     }
 
-    /// Deletes all but the newest objects of a kind; `written` stays.
+    /// Deletes all but the newest `count` objects under a prefix. Never deletes `written`.
     async fn keep(&self, prefix: &str, written: &str, count: usize) -> Result<(), TierError> {
         let kept = list_all(self.store(), prefix).await?;
         let surplus = kept.len().saturating_sub(count);
-        // The lowest is this one where an older history goes on.
+        // `written` can have the lowest key if this process continues an older history.
         let others = kept.iter().filter(|other| *other != written);
         for other in others.take(surplus) {
             self.store().delete(other).await?;
@@ -84,7 +86,7 @@ impl Tier {
         Ok(())
     }
 
-    /// Writes a topic object: an image of this topic and no other.
+    /// Writes a topic object: an image that contains only this topic.
     pub async fn put_topic(&self, topic: Uuid, snapshot: &Snapshot) -> Result<(), TierError> {
         let message = wire::Topic {
             cluster: self.cluster().into(),
@@ -95,9 +97,9 @@ impl Tier {
         self.put(&key, frame::encode(TOPIC, &message)).await
     }
 
-    /// Deletes objects of a topic that newer ones have replaced, all but the newest few, once they are older than the
-    /// grace by the store's own time and as long as nobody holds them. Looks at so many as one listing has. `clock` was
-    /// never used before.
+    /// Deletes a topic's superseded objects, except the newest few, if they are older than the
+    /// grace period by the store's clock and there is no hold. Processes one listing page. `clock`
+    /// must be a fresh UUID.
     pub async fn trim_topic(
         &self,
         topic: Uuid,
@@ -109,13 +111,13 @@ impl Tier {
         let prefix = keys::topic_objects_prefix(self.cluster(), topic);
         let listed = self.store().list(&prefix, None, LIST_PAGE).await?;
         let mut report = SweepReport::default();
-        // A listing that lags lacks the newest: then more are kept, not fewer.
+        // A lagging listing lacks the newest objects, so more are kept, never fewer.
         let replaced = listed.len().saturating_sub(TOPIC_OBJECTS_KEPT);
         if replaced == 0 {
             return Ok(report);
         }
         if listed.len() >= LIST_PAGE {
-            // More are behind these.
+            // There may be more objects after this page.
             report.waiting += 1;
         }
         let store_now_ms = self.store_time(clock).await?;
@@ -132,8 +134,8 @@ impl Tier {
         Ok(report)
     }
 
-    /// Writes a small object under a key that nobody else takes for other bytes. That it is there already is no error: an
-    /// attempt whose answer got lost has put it.
+    /// Writes a small object under a key that always has the same contents. An existing object is
+    /// not an error: an earlier attempt succeeded, but its response was lost.
     pub(crate) async fn put(&self, key: &str, bytes: Bytes) -> Result<(), TierError> {
         match self.store().put_if_absent(key, bytes).await {
             Err(error) if error.kind == StoreErrorKind::Exists => Ok(()),
@@ -141,8 +143,9 @@ impl Tier {
         }
     }
 
-    /// Writes a manifest of this cluster that goes on from one of another, and reads it back. It has no parent, and the
-    /// first number that is free: those below are of a restore that was not finished, and count for nothing.
+    /// Writes and verifies this cluster's first manifest, which continues another cluster's. It has
+    /// no parent and takes the first free number. Lower numbers are leftovers of an unfinished
+    /// restore and are ignored.
     pub async fn write_first(&self, manifest: &Manifest) -> Result<Manifest, TierError> {
         let (cluster, key) = (self.cluster(), manifest.key);
         let mut manifest = Manifest {
@@ -168,22 +171,21 @@ impl Tier {
     }
 }
 
-/// The newest of something that could be read.
+/// The newest readable object of a kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Newest<T> {
-    /// It, if there is one.
     pub found: Option<T>,
-    /// Keys of newer ones that could not be read, and why.
+    /// Keys of newer objects that were unreadable, with the reason.
     pub passed_over: Vec<(String, String)>,
 }
 
-/// Clusters that have anything in a store.
+/// Returns the clusters that have objects in a store.
 pub async fn clusters(store: &dyn Store) -> Result<Vec<Uuid>, StoreError> {
     let names = store.folders("").await?;
     Ok(names.iter().filter_map(|name| keys::uuid(name)).collect())
 }
 
-/// The newest metadata snapshot of a cluster that can be read.
+/// Returns the newest readable metadata snapshot of a cluster.
 pub async fn newest_snapshot(
     store: &dyn Store,
     cluster: Uuid,
@@ -196,7 +198,7 @@ pub async fn newest_snapshot(
     .await
 }
 
-/// What the groups of each coordinator had committed, as of the newest object that can be read.
+/// Returns the newest readable offsets snapshot of each group coordinator.
 pub async fn groups(store: &dyn Store, cluster: Uuid) -> Result<Vec<Newest<Snapshot>>, TierError> {
     let mut groups = Vec::new();
     for folder in store.folders(&format!("{cluster}/groups/")).await? {
@@ -210,7 +212,7 @@ pub async fn groups(store: &dyn Store, cluster: Uuid) -> Result<Vec<Newest<Snaps
     Ok(groups)
 }
 
-/// The newest topic object that can be read of each topic that a cluster has objects of.
+/// Returns the newest readable topic object of each topic that has objects.
 pub async fn topics(
     store: &dyn Store,
     cluster: Uuid,
@@ -223,7 +225,7 @@ pub async fn topics(
         let objects = list_all(store, &keys::topic_objects_prefix(cluster, topic)).await?;
         if objects.is_empty() {
             let topic = keys::topic_prefix(cluster, topic);
-            // A deleted topic's, in a store that keeps folders.
+            // An empty directory left by a deleted topic, in a store that has real directories.
             if store.list(&topic, None, 1).await?.is_empty() {
                 continue;
             }
@@ -245,11 +247,11 @@ fn snapshot_of(
 ) -> Result<Snapshot, String> {
     match uuid(said)? == cluster {
         true => Ok(Snapshot { revision, image }),
-        false => Err("is another cluster's".to_owned()),
+        false => Err("belongs to another cluster".to_owned()),
     }
 }
 
-/// The last of `objects` that can be read.
+/// Returns the last readable one of `objects`.
 async fn newest<T>(
     store: &dyn Store,
     objects: Vec<String>,
@@ -259,7 +261,7 @@ async fn newest<T>(
     let mut passed_over = Vec::new();
     for object in objects.into_iter().rev() {
         let bytes = match store.read(&object, 0..bytes_max).await {
-            // Since the listing a cluster that still runs may have replaced it.
+            // A running cluster may have replaced it since the listing.
             Err(error) if error.kind == StoreErrorKind::NotFound => continue,
             read => read?,
         };
@@ -277,8 +279,8 @@ async fn newest<T>(
     })
 }
 
-/// The manifest of a partition that counts when nobody can be asked for the head: the one with the highest leader epoch
-/// and, of these, the highest number.
+/// Returns a partition's current manifest when the head is not available from the metadata: the one
+/// with the highest leader epoch, then the highest number.
 pub async fn newest_manifest(
     store: &dyn Store,
     cluster: Uuid,
@@ -297,7 +299,7 @@ pub async fn newest_manifest(
             let expected = keys::manifest(manifest.cluster, manifest.key, manifest.number);
             match expected == *object {
                 true => Ok(manifest),
-                false => Err("is the manifest of something else".to_owned()),
+                false => Err("is a manifest that does not match its key".to_owned()),
             }
         });
         let rank = |manifest: &Manifest| (manifest.leader_epoch, manifest.number);
@@ -310,7 +312,8 @@ pub async fn newest_manifest(
                     found = Some(manifest);
                 }
             }
-            // Below one that can be read it would hardly have counted.
+            // Ignore an unreadable manifest numbered below a readable one: it is unlikely to be the
+            // newest.
             Err(why) if found.is_none() => passed_over.push((object.clone(), why)),
             Err(_) => {}
         }

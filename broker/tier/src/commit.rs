@@ -1,4 +1,5 @@
-//! Steps 3 and 4: a manifest that names what was uploaded. The metadata makes it the head.
+//! Steps 3 and 4 of an upload: writes a manifest that references the uploaded segments. The
+//! metadata then makes it the head.
 
 use bytes::Bytes;
 use headwater_log::planted::{self, Bug};
@@ -17,22 +18,22 @@ use crate::upload::Uploaded;
 /// A manifest to be written.
 #[derive(Clone, Debug)]
 pub struct CommitJob {
-    /// The partition.
     pub key: PartitionKey,
-    /// The leadership that writes.
+    /// The writer's leader epoch.
     pub leader_epoch: LeaderEpoch,
-    /// The present head, and from then on the parent.
+    /// The current head, which becomes the parent.
     pub parent: Option<Head>,
-    /// The log start: what lies wholly below it is left out.
+    /// Entries entirely below this offset are omitted.
     pub log_start: Offset,
-    /// What comes behind the parent's end, in order.
+    /// The segments after the parent's end, in order.
     pub uploaded: Vec<Uploaded>,
-    /// For a page, if one is due; never used before, nor are those behind it.
+    /// UUID for a new page, if one is needed. It and its successors must be unused.
     pub page: Uuid,
 }
 
 impl CommitJob {
-    /// What its pages are written under, in order. Many segments at once can fill more than one; none fills two.
+    /// Returns the UUIDs for the job's pages, in order. A job can fill several pages, but at most
+    /// one per segment.
     pub fn pages(&self) -> impl Iterator<Item = Uuid> + use<> {
         let first = self.page.as_u128();
         let step = planted::instead(Bug::PageTwice, 1, 0);
@@ -42,18 +43,18 @@ impl CommitJob {
 }
 
 impl Tier {
-    /// Writes the manifest and returns the head that it will be, once the metadata says so.
+    /// Writes the manifest and returns the head to propose to the metadata.
     pub async fn write_manifest(&self, job: &CommitJob) -> Result<Head, TierError> {
         let cluster = self.cluster();
         let mut manifest = match job.parent {
             Some(head) => {
                 let parent = self.manifest(job.key, head.number).await?;
                 if (parent.leader_epoch, parent.end) != (head.leader_epoch, head.end) {
-                    // To a process that was deposed long ago: its head was deleted, and another such process has taken the
-                    // number.
+                    // This can happen to a long-deposed process: its head was deleted, and another
+                    // such process reused the number.
                     let object = keys::manifest(cluster, job.key, head.number);
                     return Err(damaged(&object)(
-                        "is not the one that became the head".to_owned(),
+                        "is not the manifest that was committed as the head".to_owned(),
                     ));
                 }
                 parent.child(cluster, job.leader_epoch)
@@ -68,13 +69,14 @@ impl Tier {
         let mut pages = job.pages();
         for Uploaded { entry, epochs } in &job.uploaded {
             if entry.start > manifest.end {
-                // Everything before is below the log start: the tier goes on behind a gap that nobody can read.
-                assert!(entry.start <= job.log_start, "a gap that can be read");
+                // Everything earlier is below the log start, so the tier resumes after a gap that
+                // no reader can reach.
+                assert!(entry.start <= job.log_start, "a gap in the tier must be below the log start");
                 manifest.advance(entry.start);
             }
             manifest.push(*entry, epochs);
             if manifest.entries.len() >= self.page_entries() {
-                let page = pages.next().expect("a page has segments of its own");
+                let page = pages.next().expect("each page needs at least one new segment");
                 self.seal_page(&mut manifest, job, page).await?;
             }
         }
@@ -92,13 +94,14 @@ impl Tier {
         Err(TierError::Damaged { object, detail })
     }
 
-    /// Writes a manifest under its number; `false` if that is taken.
+    /// Writes a manifest under its number. Returns `false` if the number is taken.
     async fn put_manifest(&self, manifest: &Manifest) -> Result<bool, TierError> {
         let object = keys::manifest(manifest.cluster, manifest.key, manifest.number);
         let bytes = manifest.encode();
         match self.store().put_if_absent(&object, bytes.clone()).await {
             Ok(()) => self.verify_small(&object, &bytes).await.map(|()| true),
-            // By an attempt whose answer got lost, ours or another leader's. Never read, never trusted.
+            // Taken by an attempt whose response was lost, ours or another leader's. That manifest
+            // is never read or trusted.
             Err(error) if error.kind == StoreErrorKind::Exists => {
                 Ok(planted::instead(Bug::ManifestTaken, false, true))
             }
@@ -120,7 +123,7 @@ impl Tier {
         let object = page.object_key(job.key);
         match self.store().put_if_absent(&object, frame.clone()).await {
             Ok(()) => {}
-            // Nobody else draws this UUID: an attempt of ours whose answer got lost.
+            // The UUID is unique to us, so this is our own attempt whose response was lost.
             Err(error) if error.kind == StoreErrorKind::Exists => {}
             Err(error) => return Err(error.into()),
         }
@@ -129,14 +132,15 @@ impl Tier {
         Ok(())
     }
 
-    /// Reads back what records will be found by: as precious as the records.
+    /// Reads a manifest or page back and compares it. Records cannot be found without it, so it is
+    /// as critical as they are.
     pub(crate) async fn verify_small(&self, object: &str, sent: &Bytes) -> Result<(), TierError> {
         let stored = self.store().read(object, 0..sent.len() as u64 + 1).await?;
         match planted::instead(Bug::SkipVerifyManifest, stored == *sent, true) {
             true => Ok(()),
             false => Err(TierError::Unverified {
                 object: object.to_owned(),
-                detail: "has other bytes".to_owned(),
+                detail: "the contents differ".to_owned(),
             }),
         }
     }
@@ -145,7 +149,7 @@ impl Tier {
 fn page_ref(entries: &[Entry], number: u64, upload: Uuid, origin: Uuid, frame: &[u8]) -> PageRef {
     let first = entries.first().expect("a page has entries");
     let last = entries.last().expect("a page has entries");
-    // Unknown for one is unknown for all.
+    // If any entry's time is unknown, so is the page's.
     let latest: Option<Vec<i64>> = entries.iter().map(|entry| entry.latest_append_ms).collect();
     PageRef {
         number,

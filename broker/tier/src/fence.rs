@@ -1,5 +1,5 @@
-//! The fence: once another cluster has adopted this one's objects, this one writes and deletes no more. And the watch
-//! over it, over who else takes the objects over, and over holds.
+//! The fence: once another cluster has adopted this cluster's objects, this one stops writing and
+//! deleting. Also monitors for the fence, for newer owners and for holds.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -18,38 +18,41 @@ use uuid::Uuid;
 const FENCE: [u8; 4] = *b"HWTX";
 const FENCE_BYTES_MAX: u64 = 4096;
 
-/// When there was last neither a fence nor a later owner, whether there was a hold, and what the metadata say. One for each
-/// process that writes or deletes objects of a cluster.
+/// Caches the latest checks for a fence, a newer owner and holds, and the broker membership. Each
+/// process that writes or deletes a cluster's objects has one.
 #[derive(Debug, Default)]
 pub struct FenceWatch {
-    /// `None` until this process has taken the objects over.
+    /// `None` until this process has taken ownership of the objects.
     ownership: Mutex<Option<Ownership>>,
     members: Mutex<Members>,
-    /// By the own monotonic clock.
+    /// Monotonic time of the last check that found neither a fence nor a newer owner.
     clear_at_ms: Mutex<Option<u64>>,
     held: Mutex<Option<LastLook>>,
 }
 
-/// The last look for holds.
+/// The result of the last check for holds.
 #[derive(Clone, Debug)]
 struct LastLook {
-    /// When it began, by the own monotonic clock.
+    /// Monotonic time at which the check started.
     at_ms: u64,
-    /// One of those who hold, if any does.
+    /// One of the holders, if any.
     by: Option<String>,
 }
 
 impl FenceWatch {
-    /// Takes over what the metadata say by now. Until the first time nothing is deleted.
+    /// Updates the membership from the metadata. Nothing is deleted before the first call.
     pub fn follow(&self, members: Members) {
         *locked(&self.members) = members;
     }
 
-    /// Takes the objects over from whichever process of the broker `own` owned them before; those of other brokers go on.
-    /// Nothing that is to be named may be written before: whoever owned them takes it for garbage.
+    /// Takes ownership of the objects from the previous process of the same broker. Other brokers
+    /// are unaffected.
+    /// No object that will be referenced may be written before this: the previous owner would treat
+    /// it as garbage.
     ///
     /// # Errors
-    /// [`TierError::Superseded`] if one of a higher epoch, or of a later history, has taken them over.
+    /// [`TierError::Superseded`] if a process with a higher epoch, or from a later history, already
+    /// owns them.
     pub async fn take_over(&self, tier: &Tier, own: Owner) -> Result<(), TierError> {
         let members = locked(&self.members).clone();
         let ownership = tier.take_over(own, &members).await?;
@@ -57,12 +60,12 @@ impl FenceWatch {
         Ok(())
     }
 
-    /// Whether the objects were taken over.
+    /// Returns whether this process has taken ownership.
     pub fn is_owner(&self) -> bool {
         locked(&self.ownership).is_some()
     }
 
-    /// The look that has come further counts.
+    /// Stores `ownership` unless a concurrent check has already seen a later owner number.
     fn note(&self, ownership: Ownership) {
         let mut present = locked(&self.ownership);
         if present.as_ref().is_none_or(|old| old.seen < ownership.seen) {
@@ -70,18 +73,19 @@ impl FenceWatch {
         }
     }
 
-    /// Before a head is committed or an object deleted: looks for the fence and for a later owner, unless they were looked
-    /// for lately.
+    /// Checks for the fence and for a newer owner, unless that was done recently. Call this before
+    /// committing a head or
+    /// deleting an object.
     ///
     /// # Panics
-    /// If the objects were not taken over.
+    /// If this process has not taken ownership.
     pub async fn check(&self, tier: &Tier, now_ms: u64) -> Result<(), TierError> {
         let clear_at_ms = *locked(&self.clear_at_ms);
         if clear_at_ms.is_some_and(|at| now_ms.saturating_sub(at) < FENCE_AGE_MS_MAX / 2) {
             return Ok(());
         }
         let ownership = locked(&self.ownership).clone();
-        let ownership = ownership.expect("the objects are taken over first");
+        let ownership = ownership.expect("ownership is taken before the first check");
         let fenced_by = tier.fenced_by(tier.cluster()).await?;
         if let Some(by) = planted::instead(Bug::FenceIgnored, fenced_by, None) {
             return Err(TierError::Fenced { by });
@@ -93,15 +97,17 @@ impl FenceWatch {
         Ok(())
     }
 
-    /// Whether the last look is too old for the act that it allowed: give it up.
+    /// Returns whether the last check is too old to authorize an action, which must then be
+    /// aborted.
     pub fn is_stale(&self, now_ms: u64) -> bool {
         let clear_at_ms = *locked(&self.clear_at_ms);
         clear_at_ms.is_none_or(|at| now_ms.saturating_sub(at) > FENCE_AGE_MS_MAX)
     }
 
-    /// Before an object is deleted: looks for the fence, a later owner and holds, unless they were looked for lately.
-    /// [`TierError::Held`] while there is a hold; the act is given up if looking took so long that it says nothing any
-    /// more, and if the quorum has not confirmed lately what this broker leads. `now_ms` is the own monotonic clock.
+    /// Checks for the fence, a newer owner and holds, unless that was done recently. Call this
+    /// before deleting an object. Fails with [`TierError::Held`] while there is a hold. Also fails
+    /// if the checks took so long that they are stale, or if the quorum has not recently confirmed
+    /// this broker's leaderships. `now_ms` reads the local monotonic clock.
     pub async fn check_deletion(
         &self,
         tier: &Tier,
@@ -131,16 +137,17 @@ impl FenceWatch {
         self.check_confirmed(now_ms)
     }
 
-    /// Whether the quorum has confirmed lately what this broker leads. So long what its heads name is there.
+    /// Checks that the quorum has recently confirmed this broker's leaderships. While that holds,
+    /// the objects that its heads reference still exist.
     pub fn check_confirmed(&self, now_ms: u64) -> Result<(), TierError> {
         locked(&self.members).check_confirmed(now_ms)
     }
 
-    /// Looks who holds the objects of the tier's cluster.
+    /// Lists the holds on this cluster's objects and caches the result.
     pub async fn look_for_holds(&self, tier: &Tier, now_ms: u64) -> Result<Vec<Hold>, TierError> {
         let holds = tier.holds(tier.cluster()).await?;
         let mut last = locked(&self.held);
-        // Another look that began later may have come back earlier.
+        // A check that started later may have finished first.
         if last.as_ref().is_none_or(|last| last.at_ms <= now_ms) {
             *last = Some(LastLook {
                 at_ms: now_ms,
@@ -156,7 +163,8 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Tier {
-    /// The cluster that has taken over `cluster`'s objects, as its fence says. One that cannot be read fences as well.
+    /// Returns the cluster that has adopted `cluster`'s objects, according to its fence. An
+    /// unreadable fence still fences.
     pub async fn fenced_by(&self, cluster: Uuid) -> Result<Option<String>, TierError> {
         let bytes = match self
             .store()
@@ -175,8 +183,8 @@ impl Tier {
         ))
     }
 
-    /// Puts the fence in front of `cluster`'s objects, in the name of this tier's cluster. Again is no error; another's
-    /// is.
+    /// Fences `cluster`'s objects on behalf of this tier's cluster. Idempotent, but fails if
+    /// another cluster has fenced them.
     pub async fn put_fence(&self, cluster: Uuid) -> Result<(), TierError> {
         let message = wire::Fence {
             cluster: self.cluster().into(),

@@ -1,4 +1,4 @@
-//! Reading: batches out of the tier, as the log would give them.
+//! Reads batches from the tier, with the same semantics as the local log.
 
 mod time;
 
@@ -19,12 +19,16 @@ use crate::store::{StoreError, StoreErrorKind};
 use crate::tier::Tier;
 
 impl Tier {
-    /// Whole batches from the one that holds `from`, below `limit`, at most `bytes_max` but at least one; nothing at
-    /// `limit`. Every batch is verified, by CRC and by context. Goes on over the ends of objects.
+    /// Reads whole batches, starting with the one that contains `from` and ending below `limit`.
+    /// Returns at most
+    /// `bytes_max` but at least one batch, or nothing at `limit`. Every batch is verified against
+    /// its CRC and context.
+    /// A read can span objects.
     ///
     /// # Errors
-    /// [`TierError::DataLoss`] if the object that holds `from` is missing, truncated or altered there;
-    /// [`TierError::NotInTier`] outside of what the manifest names.
+    /// [`TierError::DataLoss`] if the object that contains `from` is missing, or truncated or
+    /// altered at that point.
+    /// [`TierError::NotInTier`] outside the manifest's range.
     pub async fn read(
         &self,
         key: PartitionKey,
@@ -37,7 +41,7 @@ impl Tier {
         let mut pieces: Vec<Bytes> = Vec::new();
         let (mut at, mut bytes) = (from, 0);
         if from < limit && from >= manifest.end {
-            // Not an empty answer: that would look like the end of the log.
+            // Do not return an empty slice: it would look like the end of the log.
             return Err(TierError::NotInTier {
                 asked: from,
                 start: manifest.start,
@@ -60,13 +64,14 @@ impl Tier {
                     bytes += slice.bytes.len();
                     pieces.push(slice.bytes);
                 }
-                // What was read stands; the trouble shows to whoever reads on.
+                // Return the batches read so far. The next read reports the error.
                 Err(_) if !pieces.is_empty() => break,
                 Err(error) => return Err(error),
             }
         }
         let bytes = match <[Bytes; 1]>::try_from(pieces) {
-            // A part of a chunk keeps the whole of it in memory, also when the cache has let go of it.
+            // Copy a small slice: it would keep the whole chunk in memory even after the cache
+            // evicts it.
             Ok([one]) if one.len() < CHUNK_BYTES as usize / 2 => Bytes::copy_from_slice(&one),
             Ok([one]) => one,
             Err(pieces) => pieces.concat().into(),
@@ -77,8 +82,8 @@ impl Tier {
         })
     }
 
-    /// Brings what a reader of `from` asks for next into the cache: the chunks of `bytes`, as far as its object goes,
-    /// and the footer of the object behind it. Best effort.
+    /// Prefetches up to `bytes` of the object that contains `from`, and the start of the next
+    /// object if that reaches the end. Best effort.
     pub async fn read_ahead(&self, key: PartitionKey, number: u64, from: Offset, bytes: u64) {
         let ahead = async {
             let manifest = self.manifest(key, number).await?;
@@ -94,7 +99,7 @@ impl Tier {
             Ok::<(), TierError>(())
         };
         if let Err(error) = ahead.await {
-            tracing::debug!(%error, "nothing was read ahead");
+            tracing::debug!(%error, "read-ahead failed");
         }
     }
 
@@ -113,11 +118,12 @@ impl Tier {
         }
     }
 
-    /// An index is derived: an object whose footer cannot be used is read from its first batch.
+    /// Opens an object. Its index is derived, so an object with an unusable footer is scanned from
+    /// its first batch.
     async fn object<'a>(&'a self, manifest: &'a Manifest, entry: Entry) -> Object<'a> {
         let footer = self.footer(manifest.key, &entry).await;
         let footer = footer.inspect_err(|error| {
-            tracing::warn!(%error, "a footer cannot be used; the object is read from its beginning");
+            tracing::warn!(%error, "cannot use an object's footer; reading the object from its start");
         });
         Object {
             tier: self,
@@ -129,7 +135,7 @@ impl Tier {
     }
 }
 
-/// One object that is read.
+/// A reader for one segment object.
 struct Object<'a> {
     tier: &'a Tier,
     key: PartitionKey,
@@ -146,7 +152,8 @@ impl Object<'_> {
         }
     }
 
-    /// Where the index knows a batch again behind `offset`: what is lost with a header that cannot be read ends there.
+    /// Returns the next indexed offset after `offset`, which bounds the loss caused by an
+    /// unreadable header.
     fn next_place(&self, offset: Offset) -> Offset {
         let places = self.footer.iter().flat_map(|footer| &footer.index);
         let base = self.entry.base_offset;
@@ -166,12 +173,12 @@ impl Object<'_> {
         let (place, next) = self.locate(from);
         let read = self.read_at(place, next, from, limit, bytes_max, at_least_one);
         match read.await {
-            // A chunk may have come over the network damaged: once more, from the store.
+            // A chunk may have been corrupted in transit: fetch it again from the store.
             Err(TierError::DataLoss { range, .. }) => {
                 tracing::warn!(
                     ?range,
                     object = self.entry.object_key(self.key),
-                    "read once more"
+                    "data read from the tier failed verification; retrying"
                 );
                 self.forget(place, bytes_max);
                 self.read_at(place, next, from, limit, bytes_max, at_least_one)
@@ -195,21 +202,21 @@ impl Object<'_> {
             .base_offset
             .plus(u64::from(place.relative_offset));
         let mut position = u64::from(place.position);
-        // How far the batch that holds `from` may be from the place: nothing if it begins there.
+        // Upper bound on the distance from the index entry to the batch that contains `from`.
         let ahead = match next {
             _ if offset == from => 0,
             Some(next) => u64::from(next).saturating_sub(position),
             None => CHUNK_BYTES,
         };
         let mut window = self.bytes(position, ahead as usize + bytes_max).await?;
-        // The way to the batch that holds `from`, by headers alone.
+        // Skip to the batch that contains `from`, reading only headers.
         let header = loop {
             if window.len() < BatchHeader::SIZE_BYTES {
                 window = self.bytes(position, CHUNK_BYTES as usize).await?;
             }
             let header = self
                 .header(&window, offset)
-                .ok_or_else(|| self.loss(offset..self.next_place(offset), "is not what it was"))?;
+                .ok_or_else(|| self.loss(offset..self.next_place(offset), "has an invalid batch header"))?;
             if header.end_offset() > from {
                 break header;
             }
@@ -247,7 +254,7 @@ impl Object<'_> {
         }
         if taken == 0 {
             let range = begin.max(self.entry.start)..header.end_offset().min(self.entry.end);
-            return Err(self.loss(range, "does not verify"));
+            return Err(self.loss(range, "fails verification"));
         }
         Ok(ReadSlice {
             bytes: window.slice(..taken),
@@ -255,7 +262,7 @@ impl Object<'_> {
         })
     }
 
-    /// The header at the beginning of `bytes`, if it is that of the batch at `offset`.
+    /// Returns the header at the start of `bytes`, if it is valid for the batch at `offset`.
     fn header(&self, bytes: &[u8], offset: Offset) -> Option<BatchHeader> {
         let header = BatchHeader::decode(bytes).ok()?;
         let epochs = match &self.footer {
@@ -276,7 +283,8 @@ impl Object<'_> {
         sound.then_some(header)
     }
 
-    /// The header of the batch at the beginning of `bytes`, if all of it verifies.
+    /// Returns the header of the batch at the start of `bytes`, if the whole batch passes
+    /// verification.
     fn verified(&self, bytes: &Bytes, offset: Offset) -> Option<BatchHeader> {
         let header = self.header(bytes, offset)?;
         let is_sound = self.batch(bytes, offset).is_some();
@@ -292,7 +300,8 @@ impl Object<'_> {
         Batch::verify(bytes.slice(..header.size_bytes), BATCH_BYTES_MAX).ok()
     }
 
-    /// Bytes of the segment; fewer only at the segment's end. Those of one chunk are not copied.
+    /// Reads `len` bytes of the segment, or fewer at its end. A range within one chunk is not
+    /// copied.
     async fn bytes(&self, position: u64, len: usize) -> Result<Bytes, TierError> {
         let chunks = self.chunks(position, len).await?;
         match <[Bytes; 1]>::try_from(chunks) {
@@ -301,7 +310,7 @@ impl Object<'_> {
         }
     }
 
-    /// The same as the parts of the chunks that hold them, of which several are asked for at once.
+    /// Like `bytes`, but returns a slice of each chunk. Fetches several chunks concurrently.
     async fn chunks(&self, position: u64, len: usize) -> Result<Vec<Bytes>, TierError> {
         let end = (position + len as u64).min(self.entry.segment_bytes);
         if position >= end {
@@ -332,7 +341,7 @@ impl Object<'_> {
         }
     }
 
-    /// Drops from memory what a read from `place` on looked at.
+    /// Evicts the chunks that a read from this index entry may have used.
     fn forget(&self, place: IndexPlace, bytes_max: usize) {
         let first = u64::from(place.position) / CHUNK_BYTES;
         let last = self.entry.segment_bytes / CHUNK_BYTES;

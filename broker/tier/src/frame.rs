@@ -1,15 +1,15 @@
-//! Messages in the frame of every object that is not a segment.
+//! Frames the protobuf messages of all objects other than segments.
 
 use bytes::Bytes;
 use headwater_log::{frame, unframe};
 use prost::Message;
 
-/// Puts a message into a frame.
+/// Encodes a message in a frame.
 pub(crate) fn encode(magic: [u8; 4], message: &impl Message) -> Bytes {
     frame(magic, &message.encode_to_vec()).into()
 }
 
-/// Reads a message out of a frame that fills `bytes` exactly; what does not fit, in words, otherwise.
+/// Decodes a message from a frame that fills `bytes` exactly, or describes the problem.
 pub(crate) fn decode<M: Message + Default>(magic: [u8; 4], bytes: &[u8]) -> Result<M, String> {
     let payload = unframe(magic, bytes).map_err(|error| error.to_string())?;
     M::decode(payload).map_err(|error| error.to_string())

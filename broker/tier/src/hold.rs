@@ -1,5 +1,5 @@
-//! Holds: another cluster was restored from this one's objects and names them. While there is one this cluster uploads
-//! and reads, and deletes no object of a topic.
+//! Holds: another cluster was restored from this cluster's objects and references them. While a
+//! hold exists, this cluster uploads and reads as usual, but deletes no object of a topic.
 
 use uuid::Uuid;
 
@@ -11,17 +11,19 @@ use crate::{frame, keys, wire};
 
 const HOLD: [u8; 4] = *b"HWTL";
 
-/// A cluster that names another one's objects.
+/// A hold by a cluster that references another cluster's objects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hold {
-    /// The cluster that was restored, as the key says. A key that names none holds as well.
+    /// The restored cluster, according to the key. A key without a valid cluster id still counts as
+    /// a hold.
     pub holder: String,
-    /// Since when, by the store's own time, in milliseconds since the epoch.
+    /// Creation time by the store's clock, in milliseconds since the Unix epoch.
     pub since_ms: Option<i64>,
 }
 
 impl Tier {
-    /// Who holds `cluster`'s objects, as a listing says: which they are nobody knows beforehand.
+    /// Lists the holds on `cluster`'s objects. This needs a listing, because the holders are not
+    /// known in advance.
     pub async fn holds(&self, cluster: Uuid) -> Result<Vec<Hold>, TierError> {
         let prefix = keys::hold_prefix(cluster);
         let listed = self.store().list(&prefix, None, LIST_PAGE).await?;
@@ -32,7 +34,7 @@ impl Tier {
         Ok(listed.into_iter().map(hold).collect())
     }
 
-    /// Holds `cluster`'s objects in the name of this tier's cluster. Again is no error.
+    /// Places a hold on `cluster`'s objects on behalf of this tier's cluster. Idempotent.
     pub async fn put_hold(&self, cluster: Uuid) -> Result<(), TierError> {
         let message = wire::Hold {
             cluster: self.cluster().into(),
@@ -47,14 +49,15 @@ impl Tier {
         }
     }
 
-    /// Whether a listing shows this tier's cluster among those that hold `cluster`'s objects: then others see it too.
+    /// Returns whether this cluster's hold on `cluster` appears in a listing, and is thus visible
+    /// to others.
     pub async fn is_hold_listed(&self, cluster: Uuid) -> Result<bool, TierError> {
         let key = keys::hold(cluster, self.cluster());
         let listed = self.store().list(&key, None, 1).await?;
         Ok(listed.iter().any(|listed| listed.key == key))
     }
 
-    /// Lets `cluster` delete what `holder` held; whether there was a hold.
+    /// Releases `holder`'s hold on `cluster`'s objects. Returns whether there was one.
     pub async fn release_hold(&self, cluster: Uuid, holder: Uuid) -> Result<bool, TierError> {
         let key = keys::hold(cluster, holder);
         match self.store().stat(&key).await {

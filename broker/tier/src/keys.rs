@@ -1,20 +1,20 @@
-//! Keys of objects (`docs/format/tier.md`): UUIDs and numbers, never names.
+//! Object keys (`docs/format/tier.md`). They contain UUIDs and numbers, never names.
 
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
-/// Everything of one partition lies below this.
+/// Prefix of all objects of a partition.
 pub fn partition_prefix(cluster: Uuid, key: PartitionKey) -> String {
     format!("{cluster}/{}/{}/", key.topic, key.index)
 }
 
-/// Everything of one topic lies below this.
+/// Prefix of all objects of a topic.
 pub fn topic_prefix(cluster: Uuid, topic: Uuid) -> String {
     format!("{cluster}/{topic}/")
 }
 
-/// A segment object.
+/// Key of a segment object.
 pub fn segment(
     cluster: Uuid,
     key: PartitionKey,
@@ -26,90 +26,91 @@ pub fn segment(
     format!("{prefix}{:020}-{:010}-{upload}", base.get(), epoch.0)
 }
 
-/// A page of a manifest.
+/// Key of a manifest page.
 pub fn page(cluster: Uuid, key: PartitionKey, number: u64, upload: Uuid) -> String {
     let prefix = partition_prefix(cluster, key);
     format!("{prefix}page/{number:020}-{upload}")
 }
 
-/// A manifest.
+/// Key of a manifest.
 pub fn manifest(cluster: Uuid, key: PartitionKey, number: u64) -> String {
     let prefix = partition_prefix(cluster, key);
     format!("{prefix}manifest/{number:020}")
 }
 
-/// A topic's name and settings as of a revision.
+/// Key of a topic object: its name and settings as of a revision.
 pub fn topic(cluster: Uuid, topic: Uuid, revision: u64) -> String {
     format!("{cluster}/{topic}/topic-{revision:020}")
 }
 
-/// A metadata snapshot.
+/// Key of a metadata snapshot.
 pub fn snapshot(cluster: Uuid, revision: u64) -> String {
     format!("{cluster}/metadata/{revision:020}")
 }
 
-/// What the groups of one coordinator have committed, one object for each time that it was written.
+/// Prefix of a group coordinator's offset snapshots.
 pub fn groups_prefix(cluster: Uuid, partition: u32) -> String {
     format!("{cluster}/groups/{partition:05}/")
 }
 
-/// The one with this number.
+/// Key of one offset snapshot of a group coordinator.
 pub fn groups(cluster: Uuid, partition: u32, number: u64) -> String {
     format!("{}{number:020}", groups_prefix(cluster, partition))
 }
 
-/// The fence.
+/// Key of a cluster's fence.
 pub fn fence(cluster: Uuid) -> String {
     format!("{cluster}/fence")
 }
 
-/// Owners of a cluster's objects, one for each process that took them over, begin so.
+/// Prefix of a cluster's owner objects, one for each process that took ownership.
 pub fn owner_prefix(cluster: Uuid) -> String {
     format!("{cluster}/owner/")
 }
 
-/// One of these, by its number.
+/// Key of an owner object.
 pub fn owner(cluster: Uuid, number: u64) -> String {
     format!("{cluster}/owner/{number:020}")
 }
 
-/// Holds on a cluster's objects begin so.
+/// Prefix of the holds on a cluster's objects.
 pub fn hold_prefix(cluster: Uuid) -> String {
     format!("{cluster}/hold-")
 }
 
-/// The hold of one cluster on another's objects.
+/// Key of `holder`'s hold on `cluster`'s objects.
 pub fn hold(cluster: Uuid, holder: Uuid) -> String {
     format!("{cluster}/hold-{holder}")
 }
 
-/// Objects of a topic, one for each change, begin so.
+/// Prefix of a topic's topic objects, one per change.
 pub fn topic_objects_prefix(cluster: Uuid, topic: Uuid) -> String {
     format!("{cluster}/{topic}/topic-")
 }
 
-/// Objects that are written for their date, or to try the store, lie below this.
+/// Prefix of the temporary objects written to read the store's clock or to probe the store.
 pub fn clock_prefix(cluster: Uuid) -> String {
     format!("{cluster}/clock/")
 }
 
-/// An object that is written for its date, or to try the store.
+/// Key of a temporary object written to read the store's clock or to probe the store.
 pub fn clock(cluster: Uuid, upload: Uuid) -> String {
     format!("{cluster}/clock/{upload}")
 }
 
-/// What stands below a partition's prefix.
+/// An object under a partition's prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PartitionObject {
-    /// A segment, by its upload.
+    /// A segment, identified by its upload UUID.
     Segment(Uuid),
-    /// A page, by its upload.
+    /// A page, identified by its upload UUID.
     Page(Uuid),
     /// A manifest, by its number.
     Manifest(u64),
 }
 
-/// Reads a key below a partition's prefix; `None` if it is none of ours, and then it is left alone.
+/// Parses a key under a partition's prefix. Returns `None` for a foreign key, which is never
+/// touched.
 pub fn parse_in_partition(key: &str, prefix: &str) -> Option<PartitionObject> {
     let name = key.strip_prefix(prefix)?;
     if let Some(number) = name.strip_prefix("manifest/") {
@@ -127,13 +128,13 @@ pub fn parse_in_partition(key: &str, prefix: &str) -> Option<PartitionObject> {
     Some(PartitionObject::Segment(uuid(upload)?))
 }
 
-/// A number written with exactly so many digits.
+/// Parses a number of exactly `count` digits.
 pub fn digits(text: &str, count: usize) -> Option<u64> {
     let sound = text.len() == count && text.bytes().all(|byte| byte.is_ascii_digit());
     sound.then(|| text.parse().ok()).flatten()
 }
 
-/// A UUID written as we write it.
+/// Parses a UUID in canonical form.
 pub fn uuid(text: &str) -> Option<Uuid> {
     let uuid = Uuid::try_parse(text).ok()?;
     (uuid.to_string() == text).then_some(uuid)

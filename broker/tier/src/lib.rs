@@ -1,9 +1,10 @@
-//! Sealed segments to object storage, and back.
+//! Uploads sealed segments to object storage and reads them back.
 //!
-//! A partition's leader uploads each sealed segment as one object, names it in a new manifest, and has that manifest
-//! made the partition's head by the metadata; only then may the local copy go. `docs/format/tier.md` has the keys, the
-//! bytes, and what is true after a stop between any two steps. This crate decides with time, randomness and the store
-//! as arguments, so that the simulator runs this very code.
+//! A partition's leader uploads each sealed segment as one object, adds it to a new manifest, and
+//! commits that manifest in the metadata as the partition's head. Only then may the local copy be
+//! deleted. `docs/format/tier.md` describes the keys, the formats and the state after a crash
+//! between any two steps. This crate takes time, randomness and the store as arguments, so that the
+//! simulator runs the production code.
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
 pub mod bucket;

@@ -1,4 +1,4 @@
-//! A manifest: everything of a partition that counts in the tier. See `docs/format/tier.md`.
+//! A manifest lists all live objects of a partition in the tier. See `docs/format/tier.md`.
 
 mod codec;
 #[cfg(test)]
@@ -14,16 +14,15 @@ use uuid::Uuid;
 use crate::keys;
 use crate::object::TRAILER_BYTES;
 
-/// Which manifest counts for a partition. Kept in the metadata.
+/// Identifies a partition's current manifest. Stored in the metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
-    /// Number of the manifest.
     pub number: u64,
-    /// The leadership that made it the head.
+    /// The leader epoch that committed it.
     pub leader_epoch: LeaderEpoch,
     /// First offset in the tier.
     pub start: Offset,
-    /// Offset behind the last in the tier.
+    /// Offset after the last one in the tier.
     pub end: Offset,
 }
 
@@ -32,27 +31,28 @@ pub struct Head {
 pub struct Entry {
     /// Offset of the object's first record.
     pub base_offset: Offset,
-    /// The leadership that uploaded it.
+    /// The leader epoch that uploaded it.
     pub leader_epoch: LeaderEpoch,
-    /// Drawn for this very upload: no two objects share it.
+    /// Unique to this upload.
     pub upload: Uuid,
     /// The cluster that wrote it.
     pub origin: Uuid,
-    /// First offset that it counts for.
+    /// First offset served from this object.
     pub start: Offset,
-    /// Offset behind the last that it counts for.
+    /// Offset after the last one served from this object.
     pub end: Offset,
     /// Bytes of batches.
     pub segment_bytes: u64,
     /// Bytes of the footer's frame.
     pub footer_bytes: u32,
-    /// CRC-32C of all before the trailer.
+    /// CRC-32C of all bytes before the trailer.
     pub crc: u32,
     /// Largest timestamp of its records.
     pub max_timestamp_ms: i64,
-    /// The maximum includes batches whose own maximum is unset. Older releases ignored them.
+    /// Whether `max_timestamp_ms` includes batches whose own maximum is unset. Older releases
+    /// ignored them.
     pub has_exact_times: bool,
-    /// A time that none of its records was appended after.
+    /// Upper bound on the append time of its records.
     pub latest_append_ms: Option<i64>,
 }
 
@@ -62,13 +62,12 @@ impl Entry {
         self.segment_bytes + u64::from(self.footer_bytes) + TRAILER_BYTES
     }
 
-    /// Bytes that surely are those of its own range. An object may begin lower, because its segment grew after it had
-    /// been uploaded once.
+    /// Returns the bytes known to belong to the entry's own range. The object may start lower, if
+    /// its segment grew after an earlier upload.
     pub fn counted_bytes(&self) -> u64 {
         bytes_above(self.start, self.base_offset, self.segment_bytes)
     }
 
-    /// Key of the object.
     pub fn object_key(&self, key: PartitionKey) -> String {
         keys::segment(
             self.origin,
@@ -83,19 +82,19 @@ impl Entry {
 /// A sealed page of entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PageRef {
-    /// Number of the manifest that it was made for.
+    /// Number of the manifest that it was created for.
     pub number: u64,
-    /// Drawn for this very page.
+    /// Unique to this page.
     pub upload: Uuid,
     /// The cluster that wrote it.
     pub origin: Uuid,
     /// First offset that it covers.
     pub start: Offset,
-    /// Offset behind the last that it covers.
+    /// Offset after the last one that it covers.
     pub end: Offset,
-    /// How many entries it holds.
+    /// Number of entries.
     pub entries: u32,
-    /// Bytes of batches that they count for, see [`Entry::counted_bytes`].
+    /// Sum of [`Entry::counted_bytes`] of its entries.
     pub segment_bytes: u64,
     /// Length of the page's frame.
     pub frame_bytes: u64,
@@ -103,37 +102,35 @@ pub struct PageRef {
     pub crc: u32,
     /// Largest timestamp of all records.
     pub max_timestamp_ms: i64,
-    /// The maximum includes batches whose own maximum is unset. Older releases ignored them.
+    /// Whether `max_timestamp_ms` includes batches whose own maximum is unset. Older releases
+    /// ignored them.
     pub has_exact_times: bool,
-    /// A time that none of the records was appended after.
+    /// Upper bound on the append time of its records.
     pub latest_append_ms: Option<i64>,
 }
 
 impl PageRef {
-    /// Key of the page.
     pub fn object_key(&self, key: PartitionKey) -> String {
         keys::page(self.origin, key, self.number, self.upload)
     }
 }
 
-/// What a partition has in the tier, as of one number. Ranges are contiguous from `start` to `end`.
+/// One version of a partition's contents in the tier. Ranges are contiguous from `start` to `end`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Manifest {
     /// The cluster that wrote it.
     pub cluster: Uuid,
-    /// The partition.
     pub key: PartitionKey,
-    /// Its number.
     pub number: u64,
-    /// The head that it was made from.
+    /// Number of the head that it was derived from.
     pub parent: Option<u64>,
-    /// The leadership that wrote it.
+    /// The leader epoch that wrote it.
     pub leader_epoch: LeaderEpoch,
-    /// First offset in the tier. The first page or entry may begin lower.
+    /// First offset in the tier. The first page or entry may start lower.
     pub start: Offset,
-    /// Offset behind the last in the tier.
+    /// Offset after the last one in the tier.
     pub end: Offset,
-    /// Epochs of what is in the tier.
+    /// Leader epochs of the records in the tier.
     pub epochs: Epochs,
     /// Sealed pages, oldest first.
     pub pages: Vec<PageRef>,
@@ -141,7 +138,7 @@ pub struct Manifest {
     pub entries: Vec<Entry>,
 }
 
-/// Where an offset is.
+/// The location of an offset in a manifest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place<'a> {
     /// In a page.
@@ -151,7 +148,7 @@ pub enum Place<'a> {
 }
 
 impl Manifest {
-    /// The first manifest of a partition, still empty.
+    /// Creates the empty first manifest of a partition.
     pub fn first(cluster: Uuid, key: PartitionKey, epoch: LeaderEpoch, start: Offset) -> Manifest {
         Manifest {
             cluster,
@@ -167,7 +164,8 @@ impl Manifest {
         }
     }
 
-    /// A manifest that goes on from this one, by `cluster` under `epoch`; its number is still its parent's.
+    /// Creates a successor of this manifest, written by `cluster` under `epoch`. It still has its
+    /// parent's number.
     pub fn child(&self, cluster: Uuid, epoch: LeaderEpoch) -> Manifest {
         Manifest {
             cluster,
@@ -177,7 +175,7 @@ impl Manifest {
         }
     }
 
-    /// The head that this is, once it is one.
+    /// Returns the head that identifies this manifest.
     pub fn head(&self) -> Head {
         Head {
             number: self.number,
@@ -187,8 +185,8 @@ impl Manifest {
         }
     }
 
-    /// Adds an entry that begins at the end. One that begins later may only follow where all before is gone
-    /// ([`Manifest::advance`]).
+    /// Appends an entry that starts at `end`. A later start is allowed only if the manifest is
+    /// empty ([`Manifest::advance`]).
     pub fn push(&mut self, entry: Entry, epochs: &Epochs) {
         if self.start == self.end && self.pages.is_empty() && self.entries.is_empty() {
             self.start = self.start.max(entry.start);
@@ -200,7 +198,7 @@ impl Manifest {
         self.entries.push(entry);
     }
 
-    /// Moves the start, and forgets what lies wholly below it.
+    /// Advances the start, and drops the pages, entries and epochs entirely below it.
     pub fn advance(&mut self, start: Offset) {
         self.start = self.start.max(start);
         self.end = self.end.max(self.start);
@@ -209,7 +207,7 @@ impl Manifest {
         self.epochs.forget_below(self.start);
     }
 
-    /// Where `offset` is; `None` outside of `start..end`.
+    /// Returns the location of `offset`, or `None` outside `start..end`.
     pub fn locate(&self, offset: Offset) -> Option<Place<'_>> {
         if offset < self.start || offset >= self.end {
             return None;
@@ -221,7 +219,7 @@ impl Manifest {
         locate(&self.entries, offset).map(Place::Entry)
     }
 
-    /// What is not as it must be.
+    /// Checks the manifest's invariants.
     pub fn check(&self) -> Result<(), String> {
         let pages = self.pages.iter().map(|page| (page.start, page.end));
         let entries = self.entries.iter().map(|entry| (entry.start, entry.end));
@@ -253,8 +251,8 @@ impl Manifest {
     }
 }
 
-/// How many of the bytes of what begins at `base` surely lie above `start`, below which something else counts. None if
-/// it begins lower, so that retention never takes more than it may.
+/// Returns the bytes of a segment at `base` that are known to be above `start`. Returns 0 if it
+/// starts lower, so that retention never deletes too much.
 pub(crate) fn bytes_above(start: Offset, base: Offset, bytes: u64) -> u64 {
     match planted::instead(Bug::RetainCountsOverlap, base < start, false) {
         true => 0,
@@ -262,7 +260,7 @@ pub(crate) fn bytes_above(start: Offset, base: Offset, bytes: u64) -> u64 {
     }
 }
 
-/// The entry that holds `offset`.
+/// Returns the entry that contains `offset`.
 pub(crate) fn locate(entries: &[Entry], offset: Offset) -> Option<&Entry> {
     let at = entries.partition_point(|entry| entry.end <= offset);
     entries.get(at).filter(|entry| entry.start <= offset)

@@ -1,4 +1,4 @@
-//! What the metadata here say of the cluster's brokers, and how new that is.
+//! The cluster's broker membership according to the local metadata, and its freshness.
 
 use std::collections::BTreeMap;
 
@@ -8,33 +8,33 @@ use uuid::Uuid;
 use crate::error::TierError;
 use crate::limits::{CONFIRMED_AGE_MS_MAX, OWNERS_KEPT, OWNERS_KEPT_PER_BROKER};
 
-/// A process that owns a cluster's objects, beside those of other brokers.
+/// A broker process that owns a cluster's objects, jointly with the processes of the other brokers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Owner {
-    /// Its broker.
     pub broker: u32,
-    /// Under which the broker is registered: it rises with each start on a data directory.
+    /// The broker's registration epoch, which increases with each start on a data directory.
     pub epoch: u64,
-    /// Drawn by the process: on two copies of the metadata two may have one epoch.
+    /// A random id of the process. Two diverged copies of the metadata can assign the same epoch
+    /// twice.
     pub process: Uuid,
 }
 
-/// The brokers of a cluster, as one of them knows them.
+/// The brokers of a cluster, as seen by one of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Members {
-    /// By the own monotonic clock: the metadata here are as new as the quorum's were at this time, at which it had this
-    /// process for the broker that it is.
+    /// Local monotonic time at which the local metadata was last known to be up to date with the
+    /// quorum, with this process as the registered broker.
     pub confirmed_ms: u64,
     /// Revision of the metadata. A broker's epoch is the revision of its registration.
     pub revision: u64,
-    /// Epochs under which brokers are registered.
+    /// The registration epoch of each broker.
     pub epochs: BTreeMap<u32, u64>,
     /// Lower ids without an epoch belong to retired brokers.
     pub next_broker: u32,
 }
 
 impl Members {
-    /// A cluster of one broker: nobody else changes its metadata.
+    /// Membership of a single-broker cluster, whose metadata is always current.
     pub fn alone() -> Members {
         Members {
             confirmed_ms: u64::MAX,
@@ -44,7 +44,7 @@ impl Members {
         }
     }
 
-    /// Whether the quorum has confirmed lately what this broker leads.
+    /// Checks that the quorum has recently confirmed this broker's leaderships.
     pub(crate) fn check_confirmed(&self, now_ms: u64) -> Result<(), TierError> {
         let unconfirmed_ms = now_ms.saturating_sub(self.confirmed_ms);
         match unconfirmed_ms <= CONFIRMED_AGE_MS_MAX {
@@ -53,9 +53,9 @@ impl Members {
         }
     }
 
-    /// Whether another broker's process may be of this cluster. One with an epoch that these metadata have passed without
-    /// giving it is of a copy of them, which has gone on by itself. A retired broker's epochs are forgotten, so its
-    /// owner objects prove nothing.
+    /// Checks that another broker's process can belong to this cluster's history. An epoch that the
+    /// local metadata has passed without assigning it comes from a diverged copy. A retired
+    /// broker's epochs are forgotten, so its owner objects prove nothing.
     pub(crate) fn check(&self, other: Owner) -> Result<(), TierError> {
         let Owner { broker, epoch, .. } = other;
         let registered = match self.epochs.get(&broker) {
@@ -72,12 +72,12 @@ impl Members {
         }
     }
 
-    /// Owner objects that stay in the bucket.
+    /// Returns the number of owner objects to keep in the bucket.
     pub(crate) fn owners_kept(&self) -> u64 {
         OWNERS_KEPT + OWNERS_KEPT_PER_BROKER * self.epochs.len() as u64
     }
 
-    /// Whether a broker is registered under just this epoch.
+    /// Returns whether the owner's broker is registered under exactly this epoch.
     pub(crate) fn is_registered(&self, owner: Owner) -> bool {
         self.epochs.get(&owner.broker) == Some(&owner.epoch)
     }

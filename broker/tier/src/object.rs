@@ -16,19 +16,19 @@ const VERSION: u32 = 1;
 /// Length of the trailer.
 pub(crate) const TRAILER_BYTES: u64 = 24;
 
-/// A place in a segment where a batch begins.
+/// An entry of the sparse index: the start of a batch in the segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct IndexPlace {
-    /// Records between the segment's base offset and the batch.
+    /// Offset of the batch relative to the segment's base offset.
     pub relative_offset: u32,
-    /// Bytes before the batch.
+    /// Byte position of the batch.
     pub position: u32,
     /// Largest timestamp before the batch.
     pub max_before_ms: i64,
 }
 
 impl IndexPlace {
-    /// The segment's first batch, which no index names.
+    /// The implicit entry for the segment's first batch.
     pub const FIRST: IndexPlace = IndexPlace {
         relative_offset: 0,
         position: 0,
@@ -36,35 +36,33 @@ impl IndexPlace {
     };
 }
 
-/// What an object says of itself.
+/// The metadata and index stored at the end of a segment object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Footer {
     /// The cluster that wrote it.
     pub cluster: Uuid,
-    /// The partition.
     pub key: PartitionKey,
     /// Offset of the first record.
     pub base_offset: Offset,
-    /// Offset behind the last.
+    /// Offset after the last record.
     pub end_offset: Offset,
-    /// The leadership that uploaded it.
+    /// The leader epoch that uploaded it.
     pub leader_epoch: LeaderEpoch,
     /// Epochs of its batches.
     pub epochs: Epochs,
-    /// Places in the segment, in order.
+    /// The sparse index, in order.
     pub index: Vec<IndexPlace>,
     /// Largest timestamp of its records.
     pub max_timestamp_ms: i64,
-    /// When records were appended: offset, and milliseconds since the epoch.
+    /// Append time markers: offset, and milliseconds since the Unix epoch.
     pub append_marks: Vec<(Offset, i64)>,
-    /// A time that none of its records was appended after.
+    /// Upper bound on the append time of its records.
     pub latest_append_ms: Option<i64>,
     /// The producer snapshot at its end, if the log had one.
     pub producers: Option<Vec<u8>>,
 }
 
 impl Footer {
-    /// The footer's frame.
     pub fn encode(&self) -> Bytes {
         let message = wire::Footer {
             cluster: self.cluster.into(),
@@ -96,7 +94,7 @@ impl Footer {
         frame::encode(FOOTER, &message)
     }
 
-    /// Reads a footer's frame; what is wrong with it, in words, otherwise.
+    /// Decodes a footer's frame, or describes the problem.
     pub fn decode(bytes: &[u8]) -> Result<Footer, String> {
         let message: wire::Footer = frame::decode(FOOTER, bytes)?;
         let offsets = message.index_offsets.iter();
@@ -113,7 +111,7 @@ impl Footer {
         let grows = index
             .is_sorted_by(|a, b| a.relative_offset < b.relative_offset && a.position < b.position);
         if !grows {
-            return Err("has an index that does not grow".to_owned());
+            return Err("has an index that is not strictly increasing".to_owned());
         }
         let mark = |mark: &wire::AppendMark| Ok((offset(mark.offset)?, mark.time_ms));
         Ok(Footer {
@@ -138,7 +136,7 @@ impl Footer {
         })
     }
 
-    /// The last place at or below `offset`, and where the next one is.
+    /// Returns the last index entry at or below `offset`, and the position of the next one.
     pub fn locate(&self, offset: Offset) -> (IndexPlace, Option<u32>) {
         let relative = offset.get().saturating_sub(self.base_offset.get());
         let later = self
@@ -149,7 +147,7 @@ impl Footer {
         (place.copied().unwrap_or(IndexPlace::FIRST), next)
     }
 
-    /// The last place below which every timestamp is less.
+    /// Returns the last index entry before which every timestamp is less than `timestamp_ms`.
     pub fn locate_time(&self, timestamp_ms: i64) -> IndexPlace {
         let later = self
             .index
@@ -159,19 +157,17 @@ impl Footer {
     }
 }
 
-/// The trailer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Trailer {
     /// Bytes of batches.
     pub(crate) segment_bytes: u64,
     /// Bytes of the footer's frame.
     pub(crate) footer_bytes: u32,
-    /// CRC-32C of all before the trailer.
+    /// CRC-32C of all bytes before the trailer.
     pub(crate) crc: u32,
 }
 
 impl Trailer {
-    /// Its bytes.
     pub(crate) fn encode(self) -> Bytes {
         let mut bytes = Vec::with_capacity(TRAILER_BYTES as usize);
         bytes.extend_from_slice(&self.segment_bytes.to_le_bytes());
@@ -183,7 +179,7 @@ impl Trailer {
     }
 }
 
-/// Makes a sparse index while batches go by.
+/// Builds a sparse index from a stream of batches.
 #[derive(Debug)]
 pub(crate) struct Indexer {
     base_offset: Offset,
@@ -194,7 +190,6 @@ pub(crate) struct Indexer {
 }
 
 impl Indexer {
-    /// Nothing has gone by yet.
     pub(crate) fn new(base_offset: Offset) -> Indexer {
         Indexer {
             base_offset,
@@ -205,7 +200,7 @@ impl Indexer {
         }
     }
 
-    /// The next batches, which are whole and verified.
+    /// Indexes the next batches, which must be complete and verified.
     pub(crate) fn note_all(&mut self, batches: &Bytes) {
         let mut rest = batches.clone();
         for header in headwater_record::headers(batches) {
@@ -222,7 +217,7 @@ impl Indexer {
     fn note(&mut self, header: &BatchHeader, max_timestamp_ms: i64) {
         if self.position >= self.last_place + INDEX_INTERVAL_BYTES {
             let relative = header.base_offset.since(self.base_offset);
-            // Both fit: a segment is bounded so that they do.
+            // Both fit in `u32`: the segment limits guarantee it.
             self.places.push(IndexPlace {
                 relative_offset: u32::try_from(relative).unwrap_or(u32::MAX),
                 position: u32::try_from(self.position).unwrap_or(u32::MAX),
@@ -234,7 +229,7 @@ impl Indexer {
         self.position += header.size_bytes as u64;
     }
 
-    /// The places, and the largest timestamp.
+    /// Returns the index entries and the largest timestamp.
     pub(crate) fn finish(self) -> (Vec<IndexPlace>, i64) {
         (self.places, self.max_timestamp_ms)
     }

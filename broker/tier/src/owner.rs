@@ -1,9 +1,9 @@
-//! Who owns a cluster's objects: of each of its brokers the process that took them over last. So a process on a node that
-//! was given up, or beside a copy of its data directory, learns from the store alone that another has taken its place, and
-//! writes and deletes no more.
+//! Ownership of a cluster's objects: for each broker, the process that most recently took it. A
+//! process on an abandoned node, or one whose data directory was copied, thus learns from the store
+//! alone that it has been replaced, and stops writing and deleting.
 //!
-//! Each takes the number behind the last owner's, put-if-absent. Numbers have no gaps but where old ones were deleted, so
-//! whoever looks for those behind it looks at one key, and no listing decides.
+//! Each new owner takes the next number with a put-if-absent. Numbers have no gaps except where old
+//! ones were deleted, so checking for a newer owner reads one key and never depends on a listing.
 
 use std::collections::BTreeMap;
 
@@ -21,28 +21,28 @@ const OWNER: [u8; 4] = *b"HWTN";
 /// An object lists every broker, in under 64 bytes each, and a cluster has at most 10,000.
 const OWNER_BYTES_MAX: u64 = 1 << 20;
 
-/// What an owner has put: who it is, and who owned the objects beside it then.
+/// The contents of an owner object: its writer, and the other brokers' owners at that time.
 #[derive(Clone, Debug)]
 pub(crate) struct Record {
     pub(crate) owner: Owner,
     pub(crate) beside: Vec<Owner>,
 }
 
-/// What is under a number.
+/// The contents found under an owner number.
 enum Found {
     Nothing,
-    /// What no owner has left so: who read it back has taken another number.
+    /// A corrupt object. Its writer failed to verify it and took another number.
     Attempt,
     Record(Record),
 }
 
-/// What a process knows of its ownership.
+/// A process's view of its ownership.
 #[derive(Clone, Debug)]
 pub(crate) struct Ownership {
     own: Owner,
-    /// Other brokers' processes.
+    /// The owning processes of the other brokers.
     beside: BTreeMap<u32, Owner>,
-    /// The last number that was looked at.
+    /// The highest owner number checked so far.
     pub(crate) seen: u64,
 }
 
@@ -55,8 +55,8 @@ impl Ownership {
         }
     }
 
-    /// Goes on from the last owner, unless it was started behind this process, or is of a later history. Of those beside it
-    /// the ones stay that are still registered.
+    /// Succeeds the last owner, unless that was started after this process or belongs to a later
+    /// history. Keeps the peers that are still registered.
     fn take_over_from(&mut self, last: &Record, members: &Members) -> Result<(), TierError> {
         self.beside.clear();
         for &other in last.beside.iter().chain([&last.owner]) {
@@ -72,10 +72,10 @@ impl Ownership {
         Ok(())
     }
 
-    /// Goes on beside one that has taken the objects over since, unless it does so in this one's place.
+    /// Accepts a newer owner as a peer. Fails if it replaces this process.
     fn go_on_beside(&mut self, other: Owner, members: &Members) -> Result<(), TierError> {
         if other.process == self.own.process {
-            // An attempt whose answer got lost.
+            // Our own attempt, whose response was lost.
             return Ok(());
         }
         if other.broker == self.own.broker {
@@ -83,7 +83,7 @@ impl Ownership {
         }
         members.check(other)?;
         let known = self.beside.insert(other.broker, other);
-        // No epoch is given twice, but in two histories.
+        // The same epoch for two processes means that the history has diverged.
         match known.is_some_and(|known| known.epoch == other.epoch && known != other) {
             true => Err(TierError::Superseded),
             false => Ok(()),
@@ -100,11 +100,14 @@ impl Ownership {
 }
 
 impl Tier {
-    /// Takes the cluster's objects over from whichever process of the same broker owned them before: it gives up within
-    /// [`FENCE_AGE_MS_MAX`](crate::limits::FENCE_AGE_MS_MAX). Other brokers' go on. Again is another number.
+    /// Takes ownership of the cluster's objects from the same broker's previous process, which
+    /// stops within
+    /// [`FENCE_AGE_MS_MAX`](crate::limits::FENCE_AGE_MS_MAX). Other brokers are unaffected. Each
+    /// call takes a new number.
     ///
     /// # Errors
-    /// [`TierError::Superseded`] if one of a higher epoch, or of a later history, has taken them over.
+    /// [`TierError::Superseded`] if a process with a higher epoch, or from a later history, already
+    /// owns them.
     pub(crate) async fn take_over(
         &self,
         own: Owner,
@@ -115,7 +118,7 @@ impl Tier {
         let listed = list_all(self.store(), &prefix).await?;
         let number = |key: &String| keys::digits(key.strip_prefix(&prefix)?, 20);
         let listed: Vec<u64> = listed.iter().filter_map(number).collect();
-        // The last one that can be read. Behind it are attempts at most, whose bytes were not what was sent.
+        // Find the last readable owner. Any later objects are corrupt attempts.
         for &number in listed.iter().rev() {
             if let Found::Record(last) = self.owner(number).await? {
                 ownership.take_over_from(&last, members)?;
@@ -128,7 +131,8 @@ impl Tier {
             let key = keys::owner(self.cluster(), number);
             let bytes = ownership.encode();
             match self.store().put_if_absent(&key, bytes.clone()).await {
-                // The listing lagged, somebody was quicker, or an attempt whose answer got lost was ours.
+                // The listing lagged, another process was faster, or this is our own attempt whose
+                // response was lost.
                 Err(error) if error.kind == StoreErrorKind::Exists => {
                     if let Found::Record(last) = self.owner(number).await? {
                         ownership.take_over_from(&last, members)?;
@@ -148,11 +152,12 @@ impl Tier {
         })
     }
 
-    /// Looks at those that have taken the objects over since.
+    /// Checks the owners that have appeared since the last check.
     ///
     /// # Errors
-    /// [`TierError::Superseded`] if one of them did so in this one's place. An owner that has not looked until the last
-    /// number that it knows was deleted has been superseded too: numbers go in their order, so that one is looked for last.
+    /// [`TierError::Superseded`] if one of them replaces this process, or if the last number that
+    /// it saw has been
+    /// deleted. Numbers are deleted in order, so that one is checked last.
     pub(crate) async fn look_behind(
         &self,
         mut ownership: Ownership,
@@ -193,8 +198,8 @@ impl Tier {
         }
     }
 
-    /// Deletes owners that are long superseded, none before those below it: an owner whose number is still there would take
-    /// a successor that is not for one that never was. What fails is tried again by the next one to take over.
+    /// Deletes long-superseded owner objects in ascending order. Otherwise an owner whose object
+    /// remains could mistake a deleted successor for none. The next owner retries failed deletions.
     async fn forget_owners(&self, listed: &[u64], number: u64, kept: u64) {
         let is_old = |old: &&u64| old.saturating_add(kept) <= number;
         for &old in listed.iter().filter(is_old) {
@@ -227,7 +232,7 @@ fn decode(bytes: &[u8]) -> Result<Record, String> {
     })
 }
 
-/// Versions for clusters of one broker have put its epoch alone. It was the first of its cluster.
+/// Single-broker releases wrote only the epoch. That broker had id 1.
 fn from_wire(message: &wire::Owner) -> Result<Owner, String> {
     let is_alone = message.broker == 0;
     Ok(Owner {

@@ -1,8 +1,9 @@
-//! What is to be done for one partition that this broker leads: a state machine that decides and touches nothing.
+//! The tiering state machine of one partition that this broker leads. It makes decisions and does
+//! no I/O.
 //!
-//! [`Partition::plan`] looks at the log, the head and the time and says what to do; whoever drives it does that and
-//! tells how it went. Nothing here waits, so that a stop between any two steps is a state that the next plan starts
-//! from: what counts is in the head and in the log.
+//! [`Partition::plan`] takes the log, the head and the time and returns actions. The driver
+//! executes them and reports the results. Nothing here blocks, and the next plan can start from a
+//! crash between any two steps, because the durable state is in the head and the log.
 
 #[cfg(test)]
 mod tests;
@@ -22,7 +23,7 @@ use crate::retain::{RetainJob, Retention};
 use crate::sweep::{SweepJob, SweepReport};
 use crate::upload::{UploadJob, Uploaded};
 
-/// The log of a partition, as a plan needs it.
+/// The state of a partition's log, as input to a plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogState {
     /// First readable offset, local or tiered.
@@ -33,37 +34,39 @@ pub struct LogState {
     pub committed: Offset,
     /// Sealed local segments that end at or below both high watermark and synced end, oldest first.
     pub sealed: Vec<SealedSegment>,
-    /// Bytes of the segments behind them.
+    /// Bytes of the segments after those in `sealed`.
     pub active_bytes: u64,
 }
 
-/// What the partition's topic and the broker's settings ask for.
+/// The effective tiering settings, from the topic and the broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Policy {
     /// Whether sealed segments are uploaded.
     pub tiering: bool,
-    /// How much is kept, over both places.
+    /// Total retention, across the local disk and the tier.
     pub retention: Retention,
-    /// The wall clock cannot be trusted: nothing goes by age.
+    /// Whether the wall clock is untrusted, which disables time-based retention.
     pub wall_clock_suspect: bool,
-    /// How often retention is looked at, in milliseconds.
+    /// Interval between retention checks.
     pub retain_interval_ms: u64,
-    /// How long what no manifest names any more stays, in milliseconds.
+    /// Time that an unreferenced object is kept.
     pub grace_ms: u64,
-    /// How often the partition is swept, in milliseconds.
+    /// Interval between garbage collections of the partition.
     pub sweep_interval_ms: u64,
-    /// Clusters whose prefix is swept.
+    /// Clusters under whose prefixes garbage is collected.
     pub clusters: Vec<Uuid>,
 }
 
 impl Policy {
-    /// For so long a new leader deletes nothing: heads before its leadership are not known to it, and may still be read.
+    /// Returns how long a new leader deletes nothing. It does not know the heads from before its
+    /// leadership, which may still be in use by readers.
     fn first_grace_ms(&self) -> u64 {
         planted::instead(Bug::SweepAtOnce, self.grace_ms, 0)
     }
 }
 
-/// Something to be done; each is answered by the method of the same name.
+/// An action for the driver. Each variant names the method that executes it and the one that
+/// receives its result.
 #[derive(Clone, Debug)]
 pub enum Action {
     /// [`crate::Tier::upload`], then [`Partition::uploaded`].
@@ -76,10 +79,9 @@ pub enum Action {
     Sweep(SweepJob),
 }
 
-/// A head to be proposed to the metadata. [`Partition::committed`] is told when it was answered.
+/// A head to propose to the metadata. The result goes to [`Partition::committed`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Proposal {
-    /// The partition.
     pub key: PartitionKey,
     /// Number of the head that it replaces.
     pub parent: Option<u64>,
@@ -91,14 +93,14 @@ pub struct Proposal {
 struct Upload {
     end: Offset,
     id: Uuid,
-    /// `None` while it is under way.
+    /// `None` while the upload is in flight.
     done: Option<Uploaded>,
 }
 
-/// Why an attempt failed.
+/// The cause of a failed attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
-    /// For people.
+    /// A human-readable description.
     pub reason: String,
     /// `None` if a retry may succeed, as after an election or an outage of the store.
     pub damage: Option<Damage>,
@@ -113,21 +115,22 @@ pub enum Damage {
     Object,
 }
 
-/// One partition under one leadership. Another leadership begins with another one of these.
+/// The tiering state of one partition during one leader epoch.
 #[derive(Debug)]
 pub struct Partition {
     key: PartitionKey,
     leader_epoch: LeaderEpoch,
     head: Option<Head>,
-    /// By the monotonic clock.
+    /// Monotonic time at which this leadership started.
     led_since_ms: u64,
-    /// Heads that were replaced, and until when the manifests count all the same.
+    /// Numbers of replaced heads, each with the time until which its objects must be kept.
     replaced: VecDeque<(u64, u64)>,
-    /// By the offset from which they count; contiguous.
+    /// Contiguous uploads, keyed by the first offset that each serves.
     uploads: BTreeMap<Offset, Upload>,
-    /// The pages that the manifest under way may come to name; `None`: no manifest is.
+    /// The pages that the manifest in flight may reference; `None` if there is no such manifest.
     writing: Option<Vec<Uuid>>,
-    /// Those of manifests that were given up: until there is another head, one may become it all the same.
+    /// Pages of abandoned manifests. One of those may still become the head, until the head
+    /// changes.
     given_up: Vec<Uuid>,
     retaining: bool,
     sweeping: bool,
@@ -141,8 +144,8 @@ pub struct Partition {
 }
 
 impl Partition {
-    /// Takes a partition over. `spread_ms` is drawn at random: by so much the first sweep is later, so that a broker's
-    /// partitions are not swept all at once.
+    /// Starts leading a partition. `spread_ms` is a random delay for the first garbage collection,
+    /// so that a broker's partitions are not all collected at once.
     pub fn new(
         key: PartitionKey,
         leader_epoch: LeaderEpoch,
@@ -172,7 +175,6 @@ impl Partition {
         }
     }
 
-    /// The leadership.
     pub fn leader_epoch(&self) -> LeaderEpoch {
         self.leader_epoch
     }
@@ -182,40 +184,43 @@ impl Partition {
         self.head
     }
 
-    /// Everything below is in the tier or on its way; `None` if nothing is.
+    /// Returns the offset below which everything is in the tier or being uploaded, or `None` if
+    /// nothing is.
     pub fn reached(&self) -> Option<Offset> {
         let upload = self.uploads.values().next_back().map(|upload| upload.end);
         upload.or(self.head.map(|head| head.end))
     }
 
-    /// Nothing is planned before this time, by the monotonic clock.
+    /// Returns the monotonic time at which the current backoff ends.
     pub fn retry_at_ms(&self) -> u64 {
         self.retry_at_ms
     }
 
-    /// Segments that are being uploaded or wait for their manifest.
+    /// Returns the number of segments that are being uploaded or waiting for their manifest.
     pub fn uploading(&self) -> usize {
         self.uploads.len()
     }
 
-    /// Why the last attempt failed, until one succeeds.
+    /// Returns the cause of the last failure, until an attempt succeeds.
     pub fn last_error(&self) -> Option<&Failure> {
         self.last_error.as_ref()
     }
 
-    /// Whether another cluster, or another process of this one, has taken the objects over.
+    /// Returns whether another cluster, or another process of this one, has taken ownership of the
+    /// objects.
     pub fn is_fenced(&self) -> bool {
         self.fenced
     }
 
-    /// Whether nothing is under way.
+    /// Returns whether no job is in flight.
     pub fn is_idle(&self) -> bool {
         let uploading = self.uploads.values().any(|upload| upload.done.is_none());
         !(uploading || self.writing.is_some() || self.retaining || self.sweeping)
     }
 
-    /// What is to be done now. `head` is what the metadata says, and said at `confirmed_ms` at the earliest, as
-    /// [`Members::confirmed_ms`](crate::Members::confirmed_ms) has it; `draw` gives UUIDs that were never used.
+    /// Returns the actions to execute now. `head` is from metadata that was current at
+    /// `confirmed_ms` or later, see [`Members::confirmed_ms`](crate::Members::confirmed_ms).
+    /// `new_uuid` must return unused UUIDs.
     pub fn plan(
         &mut self,
         head: Option<Head>,
@@ -239,7 +244,7 @@ impl Partition {
         actions
     }
 
-    /// Takes over what the metadata says, and forgets uploads that have their place, or cannot get it any more.
+    /// Applies the metadata's head, and drops the uploads that it includes or has made obsolete.
     fn follow(&mut self, head: Option<Head>, policy: &Policy, now: Now) {
         self.replaced
             .retain(|&(_, until_ms)| until_ms > now.monotonic_ms);
@@ -284,7 +289,8 @@ impl Partition {
             }
             let start = match next {
                 Some(next) if segment.base_offset <= next => next,
-                // Behind what was deleted; only where all before it has its place, so that ranges stay contiguous.
+                // There is a gap of deleted records. Skip it only once all earlier uploads are
+                // committed, so that ranges stay contiguous.
                 Some(_) if !self.uploads.is_empty() || segment.base_offset > log.log_start => break,
                 _ => segment.base_offset,
             };
@@ -384,7 +390,7 @@ impl Partition {
         draw: &mut dyn FnMut() -> Uuid,
         actions: &mut Vec<Action>,
     ) {
-        // Without a head nothing is known to be garbage: the metadata may have lost it.
+        // Without a head, nothing is known to be garbage: the metadata may have lost it.
         let Some(head) = self.head else { return };
         let led_for_ms = now.monotonic_ms.saturating_sub(self.led_since_ms);
         let is_new = led_for_ms < policy.first_grace_ms();
@@ -408,7 +414,7 @@ impl Partition {
         }));
     }
 
-    /// How an upload went. `jitter` is drawn at random.
+    /// Records the result of an upload. `jitter` is a random number.
     pub fn uploaded(
         &mut self,
         job: &UploadJob,
@@ -428,14 +434,14 @@ impl Partition {
                 }
             }
             Err(error) => {
-                // Its object, if there is one, is garbage. Those behind it wait for their turn again.
+                // Any object that it wrote is garbage. The later uploads are planned again.
                 self.uploads.split_off(&job.start);
                 self.failed(&error, now, jitter);
             }
         }
     }
 
-    /// How writing a manifest went; what to propose if it is there.
+    /// Records the result of a manifest write. Returns the head to propose if it succeeded.
     pub fn written(
         &mut self,
         job: &CommitJob,
@@ -457,16 +463,16 @@ impl Partition {
         }
     }
 
-    /// The metadata has answered a proposal: that it was accepted shows in the head of the next plan. Or the proposal
-    /// was given up.
+    /// Records that a proposal was accepted, rejected or abandoned. An accepted head arrives with
+    /// the next plan.
     pub fn committed(&mut self, refused: Option<&str>, now: Now, jitter: u64) {
         let pages = self.writing.take();
         match refused {
             None => self.succeeded(),
             Some(reason) => {
                 self.given_up.extend(pages.into_iter().flatten());
-                // None stays. Where the head is another than was thought, what was uploaded may not fit behind it; and
-                // what is under way would leave a gap before it.
+                // Drop all uploads. If the head differs from the expected one, finished uploads may
+                // not continue it, and those in flight would follow a gap.
                 self.uploads.retain(|_, upload| {
                     planted::instead(Bug::RefusedLeavesGap, false, upload.done.is_none())
                 });
@@ -479,7 +485,7 @@ impl Partition {
         }
     }
 
-    /// How a look at retention went; the log start to move to, if it moves.
+    /// Records the result of a retention check. Returns the new log start, if it moves.
     pub fn retained(
         &mut self,
         result: Result<Option<Offset>, TierError>,
@@ -501,7 +507,7 @@ impl Partition {
         }
     }
 
-    /// How a sweep went.
+    /// Records the result of a garbage collection.
     pub fn swept(
         &mut self,
         job: &SweepJob,
@@ -512,7 +518,8 @@ impl Partition {
         self.sweeping = false;
         match result {
             Ok(report) if report.waiting > 0 || report.held > 0 => {
-                // What waits for the end of its grace, or of a hold, is looked at again then.
+                // Objects remain because of the grace period or a hold: check again after the grace
+                // period.
                 self.sweep_at_ms = self.sweep_at_ms.min(now.monotonic_ms + job.grace_ms);
             }
             Ok(_) => {}
@@ -540,7 +547,7 @@ impl Partition {
         self.back_off(failure, now, jitter);
     }
 
-    /// Doubles the pause, up to its bound, and spreads it by half.
+    /// Doubles the backoff up to its limit, with a jitter of ±50%.
     fn back_off(&mut self, failure: Failure, now: Now, jitter: u64) {
         let pause_ms = (RETRY_MS_MIN << self.failures.min(16)).min(RETRY_MS_MAX);
         self.failures = self.failures.saturating_add(1);

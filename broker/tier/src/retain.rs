@@ -1,4 +1,4 @@
-//! Total retention, over both places: where the log start may move to.
+//! Total retention across the local disk and the tier: computes the new log start.
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Now, PartitionKey, SealedSegment};
@@ -8,19 +8,19 @@ use crate::error::TierError;
 use crate::manifest::{Entry, Head, bytes_above};
 use crate::tier::Tier;
 
-/// How much of a partition is kept, wherever it is.
+/// Retention limits of a partition, across the local disk and the tier.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Retention {
-    /// Records appended longer ago, in milliseconds, may go; `None` keeps for ever.
+    /// Records older than this may be deleted; `None` retains them forever.
     pub ms: Option<u64>,
-    /// The oldest may go while those that stay hold at least so many bytes; `None` keeps all.
+    /// The oldest data may be deleted as long as at least this many bytes remain; `None` retains
+    /// all.
     pub bytes: Option<u64>,
 }
 
-/// What retention is to look at.
+/// The inputs of a retention check.
 #[derive(Clone, Debug)]
 pub struct RetainJob {
-    /// The partition.
     pub key: PartitionKey,
     /// Its head, if it has one.
     pub head: Option<Head>,
@@ -28,19 +28,17 @@ pub struct RetainJob {
     pub log_start: Offset,
     /// First offset on the local disk.
     pub local_start: Offset,
-    /// Sealed local segments, oldest first; those that are in the tier as well count there.
+    /// Sealed local segments, oldest first. Those also in the tier are counted there.
     pub sealed: Vec<SealedSegment>,
-    /// Bytes of the segments behind them.
+    /// Bytes of the segments after those in `sealed`.
     pub active_bytes: u64,
-    /// Nothing above is taken: high watermark.
+    /// The high watermark. Nothing above it is deleted.
     pub committed: Offset,
-    /// The policy.
     pub retention: Retention,
-    /// The time.
     pub now: Now,
 }
 
-/// A stretch of a partition that goes as a whole. Its bytes are at most those that it really has.
+/// A range of a partition that is deleted as a unit. `bytes` is a lower bound on its size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Piece {
     end: Offset,
@@ -49,9 +47,9 @@ struct Piece {
 }
 
 impl RetainJob {
-    /// Bytes of what is not sealed. None of it counts where the tier reaches into it: a segment that is in the tier is
-    /// the active one again after a restart that found nothing behind it, and none is known to be committed under a new
-    /// leader's first high watermark.
+    /// Returns the unsealed bytes, or 0 if the tier overlaps them. That happens when a restart
+    /// makes an uploaded segment active again because none follows it, or before a new leader's
+    /// high watermark has caught up.
     fn active_bytes(&self, tier_end: Offset) -> u64 {
         let base = self
             .sealed
@@ -62,8 +60,8 @@ impl RetainJob {
 }
 
 impl Tier {
-    /// The log start that retention sets now, if it moves. Reads the manifest, and at most the one page that goes in
-    /// part.
+    /// Returns the new log start, if retention moves it. Reads the manifest, and at most one partly
+    /// deletable page.
     pub async fn retain(&self, job: &RetainJob) -> Result<Option<Offset>, TierError> {
         if job.retention == Retention::default() {
             return Ok(None);
@@ -87,7 +85,7 @@ impl Tier {
             }));
         }
         let tier_end = job.head.map_or(Offset::ZERO, |head| head.end);
-        // What the tier has counts there.
+        // Count data that is in both places only in the tier.
         let counted_end = planted::instead(Bug::RetainCountsTwice, tier_end, Offset::ZERO);
         let local = job
             .sealed
@@ -103,7 +101,7 @@ impl Tier {
         let total_bytes =
             left.iter().map(|piece| piece.bytes).sum::<u64>() + job.active_bytes(tier_end);
         let (mut start, left_bytes) = take(&left, total_bytes, job);
-        // A page that may not go as a whole may go in part.
+        // A page that cannot be deleted whole may still have deletable entries.
         let from = start.unwrap_or(job.log_start);
         let page = pages
             .iter()
@@ -119,7 +117,7 @@ impl Tier {
                     latest_append_ms: entry.latest_append_ms,
                 });
             let pieces: Vec<Piece> = pieces.collect();
-            // The page was counted whole; what of it is gone already does not stay.
+            // The page was counted in full, so subtract its already deleted entries.
             let gone = entries.iter().filter(|entry| entry.end <= from);
             let gone_bytes: u64 = gone.map(Entry::counted_bytes).sum();
             let gone_bytes = planted::instead(Bug::RetainCountsGone, gone_bytes, 0);
@@ -130,7 +128,7 @@ impl Tier {
     }
 }
 
-/// The end of what may go, and the bytes that stay.
+/// Returns the end of the deletable prefix, and the bytes that remain.
 fn take(pieces: &[Piece], total_bytes: u64, job: &RetainJob) -> (Option<Offset>, u64) {
     let mut left_bytes = total_bytes;
     let mut start = None;

@@ -1,4 +1,5 @@
-//! Deleting what no manifest names any more. A listing nominates; manifests, grace and the store's own time decide.
+//! Garbage collection of objects that no manifest references. A listing only yields candidates; the
+//! manifests, the grace period and the store's clock decide.
 
 use std::collections::HashSet;
 
@@ -14,43 +15,44 @@ use crate::limits::LIST_PAGE;
 use crate::store::{Listed, ObjectMeta};
 use crate::tier::Tier;
 
-/// Sweeps of which one looks after the clock's objects.
+/// On average, one in this many collections also cleans up leftover clock objects.
 const SWEEPS_PER_CLOCK: u128 = 4;
 
-/// A partition to be swept.
+/// The inputs for collecting one partition's garbage.
 #[derive(Clone, Debug)]
 pub struct SweepJob {
-    /// The partition.
     pub key: PartitionKey,
-    /// By the own monotonic clock: at this time the broker led the partition, and what follows was so.
+    /// Local monotonic time at which the broker led the partition and the other fields were
+    /// current.
     pub as_of_ms: u64,
-    /// Numbers of the manifests that count: the head, and those that were heads within the grace.
+    /// Numbers of the live manifests: the head, and those that were the head within the grace
+    /// period.
     pub keep: Vec<u64>,
-    /// Uploads under way, those that wait for a manifest, and pages of the manifest under way.
+    /// Uploads in flight or waiting for a manifest, and the pages of the manifest in flight.
     pub in_progress: HashSet<Uuid>,
-    /// Younger objects stay, by the store's own time, in milliseconds.
+    /// Minimum age, by the store's clock, of an object to delete.
     pub grace_ms: u64,
-    /// Clusters whose prefix is swept: the own, and one that was adopted.
+    /// Clusters whose prefixes are collected: this one, and an adopted one.
     pub clusters: Vec<Uuid>,
-    /// For the object that is written for its date; never used before.
+    /// A fresh UUID for the temporary object that reads the store's clock.
     pub clock: Uuid,
 }
 
-/// What a sweep found and did.
+/// The result of a garbage collection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SweepReport {
-    /// Objects that were deleted.
+    /// Number of objects deleted.
     pub deleted: u64,
-    /// Their bytes.
     pub deleted_bytes: u64,
-    /// Objects that nothing names, still within the grace.
+    /// Number of unreferenced objects still within the grace period.
     pub waiting: u64,
-    /// Objects that nothing names, past their grace, that another cluster holds.
+    /// Number of unreferenced objects past the grace period that another cluster holds.
     pub held: u64,
 }
 
 impl Tier {
-    /// Sweeps one partition. `now_ms` is the own monotonic clock, asked before each deletion.
+    /// Collects one partition's garbage. `now_ms` reads the local monotonic clock, and is called
+    /// before each deletion.
     pub async fn sweep(
         &self,
         job: &SweepJob,
@@ -76,14 +78,16 @@ impl Tier {
             PartitionObject::Manifest(number) => number < lowest,
         };
         let store_now_ms = self.store_time(job.clock).await?;
-        // What is old by the store's time was there as of the job's. Held up for longer, what was uploaded since, by this
-        // process or another leader, could have come to be old.
+        // An object that is old by the store's clock existed when the job was planned. After a
+        // delay longer than the grace period, that no longer holds: objects uploaded since, by this
+        // process or another leader, could look old.
         let held_up_ms = now_ms().saturating_sub(job.as_of_ms);
         if planted::instead(Bug::SweepHeldUp, held_up_ms >= job.grace_ms, false) {
             return Err(TierError::HeldUp { held_up_ms });
         }
         let mut report = SweepReport::default();
-        // One sweep in so many, as the UUID falls: there are few, and each look is a request.
+        // Do this only in a random fraction of the runs: leftovers are rare, and each check costs a
+        // request.
         if job.clock.as_u128().is_multiple_of(SWEEPS_PER_CLOCK) {
             self.sweep_clock(store_now_ms, job.grace_ms, &mut report)
                 .await?;
@@ -100,7 +104,7 @@ impl Tier {
                 for Listed { key, meta } in &listed {
                     let nominated =
                         keys::parse_in_partition(key, &prefix).filter(|&object| match object {
-                            // An adopted cluster's manifests are named by nobody.
+                            // Nothing references an adopted cluster's manifests.
                             PartitionObject::Manifest(_) if !own => true,
                             object => {
                                 planted::instead(Bug::SweepByListing, is_garbage(object), true)
@@ -130,8 +134,8 @@ impl Tier {
         Ok(report)
     }
 
-    /// Deletes objects that were written for their date, or to try the store, and not deleted, because an answer got lost
-    /// or a broker stopped. Nobody reads them, so no hold keeps them.
+    /// Deletes clock and probe objects left behind by a lost response or a stopped broker. Nothing
+    /// reads them, so holds do not apply.
     async fn sweep_clock(
         &self,
         store_now_ms: i64,
@@ -149,7 +153,7 @@ impl Tier {
         Ok(())
     }
 
-    /// Deletes an object unless another cluster holds it; whether it did.
+    /// Deletes an object unless another cluster holds it. Returns whether it was deleted.
     pub(crate) async fn delete_unheld(
         &self,
         key: &str,
@@ -164,8 +168,8 @@ impl Tier {
         Ok(true)
     }
 
-    /// Deletes at most `objects_max` objects of a deleted topic; returns how many there were to delete.
-    /// [`TierError::Held`] while another cluster holds them.
+    /// Deletes at most `objects_max` objects of a deleted topic and returns their number. Fails
+    /// with [`TierError::Held`] while another cluster holds them.
     pub async fn delete_topic(
         &self,
         cluster: Uuid,
@@ -186,7 +190,8 @@ impl Tier {
         Ok(listed.len())
     }
 
-    /// The store's own time, in milliseconds since the epoch: the date of an object that is written for it.
+    /// Returns the store's current time in milliseconds since the Unix epoch, read from the
+    /// modification time of a temporary object.
     pub(crate) async fn store_time(&self, clock: Uuid) -> Result<i64, TierError> {
         let key = keys::clock(self.cluster(), clock);
         self.put(&key, Bytes::new()).await?;
@@ -194,7 +199,7 @@ impl Tier {
         self.store().delete(&key).await?;
         let undated = || TierError::Damaged {
             object: key.clone(),
-            detail: "has no date, so nothing can be known to be old".to_owned(),
+            detail: "has no modification time, so the age of objects cannot be determined".to_owned(),
         };
         meta?.modified_ms.ok_or_else(undated)
     }

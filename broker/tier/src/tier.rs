@@ -1,4 +1,4 @@
-//! The tier of one cluster: a store, and what is kept of it in memory.
+//! One cluster's tier: an object store and its caches.
 
 use std::future::Future;
 use std::hash::{BuildHasherDefault, DefaultHasher};
@@ -18,22 +18,23 @@ use crate::manifest::{Entry, Manifest, PageRef, decode_page};
 use crate::object::Footer;
 use crate::store::{Store, StoreError};
 
-/// Share of a cache that is kept for what was asked for again: consumers read on, and few read twice.
+/// Fraction of a cache reserved for entries that were hit again. Consumers read sequentially, so
+/// few entries are.
 const HOT_SHARE: f64 = 0.25;
 
-/// Hashes without randomness: which chunk gives way must be the same in every run of a seed.
+/// A deterministic hasher: eviction must be the same in every simulator run of a seed.
 type Hasher = BuildHasherDefault<DefaultHasher>;
 
-/// How much of the tier is kept in memory.
+/// Sizes of the tier's caches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CacheLimits {
-    /// Bytes of segments.
+    /// Cache size for segment data.
     pub chunk_bytes: u64,
-    /// Bytes of manifests, pages and footers.
+    /// Cache size for manifests, pages and footers.
     pub meta_bytes: u64,
 }
 
-/// The tier of one cluster. Shared by all who read and write it.
+/// One cluster's tier, shared by all its readers and writers.
 pub struct Tier {
     store: Arc<dyn Store>,
     cluster: Uuid,
@@ -94,11 +95,11 @@ where
     V: Clone,
     W: Weighter<K, V> + Clone,
 {
-    // One shard: the bound is one bound, and a large item fits wherever it falls.
+    // Use one shard, so that the limit is global and a large item always fits.
     let options = OptionsBuilder::new()
         .shards(1)
-        // What was read ahead has not been asked for yet and must stay until it is; by default a cache like this keeps
-        // but three hundredths of its room for what was asked for once.
+        // Prefetched chunks must stay until they are read. By default, this cache reserves only 3%
+        // of its capacity for entries used once.
         .hot_allocation(HOT_SHARE)
         .estimated_items_capacity((capacity_bytes / item_bytes).max(1) as usize)
         .weight_capacity(capacity_bytes)
@@ -113,7 +114,7 @@ where
 }
 
 impl Tier {
-    /// The tier of `cluster` in a store.
+    /// Creates the tier of `cluster` in a store.
     pub fn new(store: Arc<dyn Store>, cluster: Uuid, limits: CacheLimits) -> Tier {
         Tier {
             store,
@@ -125,7 +126,7 @@ impl Tier {
         }
     }
 
-    /// Seals pages of fewer entries than [`PAGE_ENTRIES`]: for tests, which cannot wait for so many.
+    /// Seals pages at fewer entries than [`PAGE_ENTRIES`], for tests.
     #[must_use]
     pub fn with_page_entries(self, page_entries: usize) -> Tier {
         Tier {
@@ -138,27 +139,26 @@ impl Tier {
         self.page_entries
     }
 
-    /// The cluster under whose prefix is written.
+    /// Returns the cluster under whose prefix objects are written.
     pub fn cluster(&self) -> Uuid {
         self.cluster
     }
 
-    /// The store.
     pub fn store(&self) -> &dyn Store {
         &*self.store
     }
 
-    /// Held by whoever opens a batch to look for a time in it: what a batch opens to may be large, so they take turns.
+    /// Serializes batch decoding for timestamp lookups, because a decoded batch may be large.
     pub fn opening(&self) -> &Mutex<()> {
         &self.opening
     }
 
-    /// Bytes of segments and of manifests, pages and footers that are in memory.
+    /// Returns the cached bytes of segment data, and of manifests, pages and footers.
     pub fn cached_bytes(&self) -> (u64, u64) {
         (self.chunks.weight(), self.meta.weight())
     }
 
-    /// The manifest of a number, checked.
+    /// Returns the validated manifest with this number.
     pub async fn manifest(
         &self,
         key: PartitionKey,
@@ -170,7 +170,7 @@ impl Tier {
             let manifest = Manifest::decode(&bytes).and_then(|manifest| {
                 match manifest.key == key && manifest.number == number {
                     true => Ok(manifest),
-                    false => Err("is the manifest of something else".to_owned()),
+                    false => Err("is a manifest that does not match its key".to_owned()),
                 }
             });
             let manifest = manifest.map_err(damaged(&object))?;
@@ -178,27 +178,27 @@ impl Tier {
         };
         match self.meta(MetaKey::Manifest(key, number), load).await? {
             Meta::Manifest(manifest) => Ok(manifest),
-            _ => unreachable!("the key says what it is"),
+            _ => unreachable!("the cache key determines the variant"),
         }
     }
 
-    /// Keeps a manifest that was just written.
+    /// Caches a manifest that was just written.
     pub(crate) fn remember(&self, manifest: Manifest) {
         let key = MetaKey::Manifest(manifest.key, manifest.number);
         self.meta.insert(key, Meta::Manifest(Arc::new(manifest)));
     }
 
-    /// Has the store asked for a manifest next time.
+    /// Evicts a manifest from the cache.
     pub(crate) fn forget_manifest(&self, key: PartitionKey, number: u64) {
         self.meta.remove(&MetaKey::Manifest(key, number));
     }
 
-    /// Has the store asked for a page next time.
+    /// Evicts a page from the cache.
     pub(crate) fn forget_page(&self, page: &PageRef) {
         self.meta.remove(&MetaKey::Page(page.upload));
     }
 
-    /// The entries of a page, checked.
+    /// Returns the validated entries of a page.
     pub async fn page(
         &self,
         key: PartitionKey,
@@ -214,11 +214,11 @@ impl Tier {
         };
         match self.meta(MetaKey::Page(page.upload), load).await? {
             Meta::Page(entries) => Ok(entries),
-            _ => unreachable!("the key says what it is"),
+            _ => unreachable!("the cache key determines the variant"),
         }
     }
 
-    /// All entries of a manifest that count, oldest first; pages are read one after the other.
+    /// Returns all live entries of a manifest, oldest first. Reads pages sequentially.
     pub async fn entries(&self, manifest: &Manifest) -> Result<Vec<Entry>, TierError> {
         let mut entries = Vec::new();
         for page in &manifest.pages {
@@ -229,7 +229,7 @@ impl Tier {
         Ok(entries)
     }
 
-    /// What an object says of itself.
+    /// Returns the validated footer of a segment object.
     pub async fn footer(&self, key: PartitionKey, entry: &Entry) -> Result<Arc<Footer>, TierError> {
         let load = async {
             let object = entry.object_key(key);
@@ -238,18 +238,19 @@ impl Tier {
             let footer = Footer::decode(&bytes).and_then(|footer| {
                 match footer.key == key && footer.base_offset == entry.base_offset {
                     true => Ok(footer),
-                    false => Err("has the footer of something else".to_owned()),
+                    false => Err("has the footer of another segment".to_owned()),
                 }
             });
             Ok(Meta::Footer(Arc::new(footer.map_err(damaged(&object))?)))
         };
         match self.meta(MetaKey::Footer(entry.upload), load).await? {
             Meta::Footer(footer) => Ok(footer),
-            _ => unreachable!("the key says what it is"),
+            _ => unreachable!("the cache key determines the variant"),
         }
     }
 
-    /// A chunk of an object's batches, in memory or by one read; readers of the same chunk share it.
+    /// Returns a chunk of an object's batches, from the cache or with one read that concurrent
+    /// readers share.
     pub(crate) async fn chunk(
         &self,
         key: PartitionKey,
@@ -265,7 +266,7 @@ impl Tier {
         self.chunks.get_or_insert_async(&at, load).await
     }
 
-    /// Forgets a chunk that did not verify.
+    /// Evicts a chunk that failed verification.
     pub(crate) fn forget_chunk(&self, entry: &Entry, number: u32) {
         self.chunks.remove(&(entry.upload, number));
     }

@@ -1,4 +1,4 @@
-//! Steps 1 and 2: a local segment becomes an object, and the object is read back.
+//! Steps 1 and 2 of an upload: writes a local segment as an object, and reads it back.
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -16,49 +16,48 @@ use crate::object::{Footer, Indexer, Trailer};
 use crate::store::{ObjectWriter, StoreError};
 use crate::tier::Tier;
 
-/// Pieces that are read back at once.
+/// Number of pieces read back concurrently.
 const VERIFY_AT_ONCE: usize = 4;
 
 /// A segment to be uploaded.
 #[derive(Clone, Debug)]
 pub struct UploadJob {
-    /// The partition.
     pub key: PartitionKey,
-    /// The leadership that uploads.
+    /// The uploader's leader epoch.
     pub leader_epoch: LeaderEpoch,
     /// Offset of the segment's first record.
     pub base_offset: Offset,
-    /// Offset behind its last.
+    /// Offset after its last record.
     pub end_offset: Offset,
-    /// First offset that it will count for.
+    /// First offset that the object will serve.
     pub start: Offset,
-    /// Never used before.
+    /// A fresh UUID for the object's key.
     pub upload: Uuid,
 }
 
-/// The local segment.
+/// Reads the local segment to upload.
 #[async_trait]
 pub trait SegmentSource: Send {
-    /// What the log knows of the segment beside its batches.
+    /// Returns the segment's metadata.
     async fn context(&mut self) -> Result<SegmentContext, LogError>;
 
-    /// Whole, verified batches from the one that begins at `from`, below the segment's end. The segment's front may lie
-    /// below the log start: `LogView::read_sealed`, not `LogView::read`.
+    /// Reads whole, verified batches from `from` up to the segment's end. The segment may start
+    /// below the log start, so use `LogView::read_sealed`, not `LogView::read`.
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError>;
 }
 
-/// An object that is in the store, verified, and named by no manifest yet.
+/// An uploaded and verified object that no manifest references yet.
 #[derive(Clone, Debug)]
 pub struct Uploaded {
-    /// What a manifest will say of it.
+    /// Its future manifest entry.
     pub entry: Entry,
     /// Epochs of its batches.
     pub epochs: Epochs,
 }
 
 impl Tier {
-    /// Uploads a segment and verifies the object. Nothing names it when this returns; after an error neither, and the
-    /// next attempt takes another UUID.
+    /// Uploads a segment and verifies the object, which no manifest references yet. After an error,
+    /// the next attempt uses a new UUID.
     pub async fn upload(
         &self,
         job: &UploadJob,
@@ -114,7 +113,7 @@ impl Tier {
         };
         let mut frame = footer.encode();
         if frame.len() as u64 > FOOTER_BYTES_MAX {
-            // Derived: whoever restores reads the batches instead.
+            // The snapshot is derived: a restore can rebuild it from the batches.
             footer.producers = None;
             frame = footer.encode();
         }
@@ -146,7 +145,7 @@ impl Tier {
         Ok(Uploaded { entry, epochs })
     }
 
-    /// Whether an object is what its entry says: length and, by reading all of it, checksum.
+    /// Checks an object's length against its entry, and reads all of it to verify the checksum.
     pub async fn verify_object(&self, key: PartitionKey, entry: &Entry) -> Result<(), TierError> {
         let object = entry.object_key(key);
         let unverified = |detail: String| TierError::Unverified {
@@ -171,7 +170,7 @@ impl Tier {
                 futures::future::ready(Ok(crc32c_append(crc, &piece)))
             });
         if crc.await? != entry.crc {
-            return Err(unverified("has another checksum".to_owned()));
+            return Err(unverified("the checksum differs".to_owned()));
         }
         let trailer = self.store().read(&object, covered..expected).await?;
         let told = Trailer {
@@ -181,12 +180,12 @@ impl Tier {
         };
         match trailer == told.encode() {
             true => Ok(()),
-            false => Err(unverified("has another trailer".to_owned())),
+            false => Err(unverified("the trailer differs".to_owned())),
         }
     }
 }
 
-/// Writes; or gives the object up, so that no part of it is kept and paid for.
+/// Writes bytes, and aborts the upload on failure so that no billable parts remain.
 async fn write(
     mut writer: Box<dyn ObjectWriter>,
     bytes: Bytes,

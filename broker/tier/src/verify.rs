@@ -1,4 +1,4 @@
-//! Looking after what is in the tier: does every object that a head names exist, and is it what it was.
+//! Verifies that every object referenced by a head exists and is intact.
 
 use std::ops::Range;
 
@@ -10,57 +10,54 @@ use crate::manifest::{Entry, Head};
 use crate::store::StoreErrorKind;
 use crate::tier::Tier;
 
-/// How thoroughly to look.
+/// The thoroughness of a verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Depth {
-    /// Existence and length: one small request for each object.
+    /// Checks existence and length, with one small request per object.
     Length,
-    /// All bytes are read and held against their checksums.
+    /// Reads all bytes and verifies their checksums.
     Checksum,
 }
 
-/// An object that is not as it must be.
+/// A missing or damaged object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Its key.
     pub object: String,
-    /// Records that cannot be read for it.
+    /// The offsets that are unreadable as a result.
     pub range: Range<Offset>,
-    /// What kind of trouble.
     pub kind: ProblemKind,
-    /// In words.
     pub detail: String,
 }
 
-/// Kinds of trouble with an object.
+/// Categories of problems with an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProblemKind {
-    /// It is not there.
+    /// The object does not exist.
     Missing,
-    /// It has another length.
+    /// Its length differs from the manifest's.
     Length,
-    /// It has other bytes.
+    /// Its contents fail verification.
     Checksum,
-    /// The store did not let us look.
+    /// The store request failed.
     Unreadable,
 }
 
 impl Problem {
-    /// What an error says of the records in `range`.
+    /// Converts an error that affects the records in `range`.
     pub fn of(error: &TierError, range: Range<Offset>) -> Problem {
         problem(error, range)
     }
 }
 
 impl Tier {
-    /// The entries of a head, or the one problem that keeps them from being known.
+    /// Returns the entries of a head, or the problem that makes them unreadable.
     pub async fn entries_to_verify(
         &self,
         key: PartitionKey,
         head: Head,
     ) -> Result<Vec<Entry>, Problem> {
         let lost = |error: TierError| problem(&error, head.start..head.end);
-        // What is in memory would hide what is not in the store any more.
+        // Bypass the cache, which would hide objects missing from the store.
         self.forget_manifest(key, head.number);
         let manifest = self.manifest(key, head.number).await.map_err(lost)?;
         for page in &manifest.pages {
@@ -69,7 +66,7 @@ impl Tier {
         self.entries(&manifest).await.map_err(lost)
     }
 
-    /// Looks at one object. Past the cache.
+    /// Verifies one object, bypassing the cache.
     pub async fn verify_entry(
         &self,
         key: PartitionKey,
@@ -88,7 +85,7 @@ impl Tier {
         };
         match self.store().stat(&object).await {
             Err(error) if error.kind == StoreErrorKind::NotFound => {
-                return found(ProblemKind::Missing, "the object is not there".to_owned());
+                return found(ProblemKind::Missing, "the object is missing".to_owned());
             }
             Err(error) => return found(ProblemKind::Unreadable, error.to_string()),
             Ok(meta) if meta.size_bytes != entry.object_bytes() => {

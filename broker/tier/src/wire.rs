@@ -14,7 +14,7 @@ mod generated {
     include!("gen/headwater.storage.tier.v1.rs");
 }
 
-/// Epochs as a message has them.
+/// Converts epochs to their wire form.
 pub(crate) fn epochs(epochs: &Epochs) -> Vec<Epoch> {
     let epoch = |&(epoch, start): &(LeaderEpoch, Offset)| Epoch {
         epoch: epoch.0,
@@ -23,14 +23,15 @@ pub(crate) fn epochs(epochs: &Epochs) -> Vec<Epoch> {
     epochs.entries().iter().map(epoch).collect()
 }
 
-/// Reads them back; like all that reads a field here, it says what is wrong, in words, otherwise.
+/// Converts epochs from their wire form. Like the other decoders here, describes the problem on
+/// failure.
 pub(crate) fn read_epochs(epochs: &[Epoch]) -> Result<Epochs, String> {
     let pair = |epoch: &Epoch| Ok((LeaderEpoch(epoch.epoch), offset(epoch.start)?));
     let pairs = epochs
         .iter()
         .map(pair)
         .collect::<Result<Vec<_>, String>>()?;
-    Epochs::checked(&pairs).ok_or_else(|| "has epochs that do not grow".to_owned())
+    Epochs::checked(&pairs).ok_or_else(|| "has epochs that are not strictly increasing".to_owned())
 }
 
 /// Reads an id.

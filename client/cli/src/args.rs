@@ -1,4 +1,4 @@
-//! The command line.
+//! Command-line definition and parsing.
 
 use std::any::TypeId;
 use std::ffi::OsStr;
@@ -25,15 +25,14 @@ Data goes to stdout, everything else to stderr.";
 #[derive(Debug, Parser)]
 #[command(name = "headwater", version, after_help = HELP, max_term_width = 100)]
 pub(crate) struct Cli {
-    /// Flags of every command.
+    /// Flags shared by all commands.
     #[command(flatten)]
     pub(crate) global: Global,
-    /// What to do.
     #[command(subcommand)]
     pub(crate) command: Command,
 }
 
-/// What to do.
+/// Top-level subcommands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Start a local broker with 842 sample flights
@@ -84,7 +83,7 @@ pub(crate) enum Command {
     Manual(commands::manual::Args),
 }
 
-/// The same program as a plugin of kubectl: `kubectl headwater X` is `headwater k8s X`.
+/// The same binary as a kubectl plugin: `kubectl headwater X` is `headwater k8s X`.
 #[derive(Debug, Parser)]
 #[command(
     name = "kubectl-headwater",
@@ -100,7 +99,7 @@ struct Plugin {
     k8s: commands::k8s::Args,
 }
 
-/// What the process was asked to do; ends it if that cannot be understood.
+/// Parses the command line. Exits the process on a usage error.
 pub(crate) fn parse() -> (Global, Command) {
     let name = std::env::args_os().next().unwrap_or_default();
     if is_plugin(&name) {
@@ -113,14 +112,14 @@ pub(crate) fn parse() -> (Global, Command) {
     (cli.global, cli.command)
 }
 
-/// Whether the name that the program was called by is that of the plugin. kubectl finds plugins by
-/// file names, in which an underscore stands for a dash of a command.
+/// Whether the binary was invoked as the kubectl plugin. kubectl finds plugins by file name, where
+/// an underscore stands for a dash in the command.
 fn is_plugin(name: &OsStr) -> bool {
     let stem = Path::new(name).file_stem();
     stem.is_some_and(|stem| stem == "kubectl-headwater" || stem == "kubectl_headwater")
 }
 
-/// The whole command line.
+/// Builds the complete clap command tree.
 pub(crate) fn command() -> clap::Command {
     let ours = expand_paths(Cli::command());
     let flags: Vec<Arg> = ours
@@ -151,13 +150,13 @@ fn expand_paths(command: clap::Command) -> clap::Command {
     command.mut_args(expand).mut_subcommands(expand_paths)
 }
 
-/// A global flag as the commands for Kubernetes have it; `None` if it is the same for them.
+/// Adapts a global flag for the Kubernetes commands. Returns `None` if it needs no change.
 fn for_kubernetes(arg: Arg) -> Option<Arg> {
     match arg.get_id().as_str() {
         "namespace" => {
             Some(arg.help("Namespace in Kubernetes [default: that of the kubeconfig's context]"))
         }
-        // They are refused: another Kubernetes is named by --kube-context.
+        // These flags are rejected: --kube-context selects the Kubernetes cluster.
         "endpoint" | "context" => Some(arg.hide(true)),
         _ => None,
     }

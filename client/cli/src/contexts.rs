@@ -1,4 +1,4 @@
-//! Named clusters, kept in a file, and which cluster a command talks to.
+//! Named clusters, stored in a file, and the selection of a command's target cluster.
 
 use std::path::{Path, PathBuf};
 
@@ -12,11 +12,11 @@ use crate::place::{Context, Place};
 /// Environment variable that names the file.
 pub(crate) const CONTEXTS_ENV: &str = "HEADWATER_CONTEXTS";
 
-/// The file.
+/// Contents of the contexts file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Contexts {
-    /// Name of the one in use.
+    /// Name of the current context.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) current: Option<String>,
     /// In the order in which they were added.
@@ -25,7 +25,7 @@ pub(crate) struct Contexts {
 }
 
 impl Contexts {
-    /// Where the file is: `HEADWATER_CONTEXTS`, else `headwater/config.yaml` in the user's
+    /// Returns the file's path: `HEADWATER_CONTEXTS`, or else `headwater/config.yaml` in the user's
     /// configuration directory.
     pub(crate) fn path() -> Outcome<PathBuf> {
         let var = |name| {
@@ -44,7 +44,7 @@ impl Contexts {
         expand_home(&path).map_err(|why| unusable("locate", &path, why))
     }
 
-    /// Reads the file; one that does not exist is empty.
+    /// Reads the file. A missing file counts as empty.
     pub(crate) fn load(path: &Path) -> Outcome<Contexts> {
         let text = match yaml::read(path) {
             Ok(text) => text,
@@ -61,7 +61,7 @@ impl Contexts {
         })
     }
 
-    /// Writes the file, all or nothing.
+    /// Writes the file atomically.
     pub(crate) fn save(&self, path: &Path) -> Outcome {
         let text = serde_yaml::to_string(self).map_err(|error| unusable("write", path, error))?;
         if let Some(dir) = path.parent() {
@@ -73,7 +73,7 @@ impl Contexts {
             .map_err(|error| unusable("write", path, error))
     }
 
-    /// Adds a context, or changes the one of that name, and makes it the current one if `uses`.
+    /// Adds or replaces a context, and makes it the current one if `activate` is set.
     pub(crate) fn put(&mut self, context: Context, uses: bool) {
         if uses {
             self.current = Some(context.name.clone());
@@ -85,7 +85,7 @@ impl Contexts {
         }
     }
 
-    /// The context of that name.
+    /// Looks up a context by name.
     pub(crate) fn get(&self, name: &str) -> Outcome<&Context> {
         self.contexts
             .iter()
@@ -108,7 +108,7 @@ fn unusable(doing: &str, path: &Path, error: impl std::fmt::Display) -> Failure 
     Failure::new(format!("cannot {doing} {}", path.display())).why(error.to_string())
 }
 
-/// What one layer (flags, environment) says about the cluster to talk to.
+/// The cluster selection of one configuration layer: flags or environment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Choice {
     /// `--context`.
@@ -120,7 +120,7 @@ pub(crate) struct Choice {
 }
 
 impl Choice {
-    /// From `HEADWATER_*` variables.
+    /// Reads the `HEADWATER_*` variables.
     pub(crate) fn from_env() -> Choice {
         let var = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         Choice {
@@ -131,20 +131,19 @@ impl Choice {
     }
 }
 
-/// Which cluster a command talks to.
+/// The cluster that a command connects to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Target {
-    /// Where it is.
     pub(crate) place: Place,
-    /// Who says so, for people.
+    /// The source of the selection, for display.
     pub(crate) origin: String,
-    /// Namespace of topic names without one; `None` is the cluster's default.
+    /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,
 }
 
 impl Target {
-    /// Flags win over the environment, the environment over the file, and within each an endpoint
-    /// over a context.
+    /// Flags override the environment, which overrides the file. Within a layer, an endpoint
+    /// overrides a context.
     pub(crate) fn resolve(flags: &Choice, env: &Choice, contexts: &Contexts) -> Outcome<Target> {
         let mut namespace = flags.namespace.clone().or_else(|| env.namespace.clone());
         let layers = [
@@ -185,7 +184,7 @@ impl Target {
         })
     }
 
-    /// The topic's name as the broker is asked for it.
+    /// Qualifies a topic name with the target's namespace, unless it already has one.
     pub(crate) fn topic(&self, name: &str) -> String {
         match &self.namespace {
             Some(namespace) if !name.contains('/') => format!("{namespace}/{name}"),

@@ -9,7 +9,7 @@ use crate::failure::{Failure, Outcome};
 use crate::output::{Answer, Format, print};
 use crate::session::Session;
 
-/// Stands for a number that no broker reported.
+/// Placeholder for a number that no broker reported.
 const UNKNOWN: &str = "?";
 
 /// The source of a report, and its gaps.
@@ -17,9 +17,9 @@ const UNKNOWN: &str = "?";
 pub(crate) struct Coverage {
     /// The broker that compiled the report.
     pub(crate) answered_by: i32,
-    /// That broker has lost contact with the quorum.
+    /// True if that broker has lost contact with the quorum.
     pub(crate) stale: bool,
-    /// That broker has peers, and its version does not report on them.
+    /// True if that broker has peers but is too old to report on them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) single_broker: bool,
     unanswered: Vec<Unanswered>,
@@ -40,7 +40,7 @@ struct Report<'a, A> {
 }
 
 impl Session {
-    /// A connection for a report: to a broker in contact with the quorum, if one can be reached.
+    /// Connects for a report, preferring a broker that is in contact with the quorum.
     pub(crate) async fn reporter(&self, doing: &str) -> Outcome<(Admin, Target, Coverage)> {
         let (admin, target) = self.admin(doing).await?;
         let reporter = admin.reporter().await;
@@ -59,13 +59,13 @@ impl Coverage {
         }
     }
 
-    /// For a report that any one broker can give from its metadata.
+    /// Adjusts the coverage for a report that any single broker can serve from its metadata.
     pub(crate) fn of_metadata(mut self) -> Coverage {
         self.single_broker = false;
         self
     }
 
-    /// Records the brokers that did not answer.
+    /// Records the brokers that did not respond.
     pub(crate) fn without(mut self, brokers: Vec<UnansweredBroker>) -> Coverage {
         let view = |UnansweredBroker { broker_id, error }| Unanswered { broker_id, error };
         self.unanswered = brokers.into_iter().map(view).collect();
@@ -76,7 +76,8 @@ impl Coverage {
         !self.stale && !self.single_broker && self.unanswered.is_empty()
     }
 
-    /// Prints a report with its gaps: as fields of a document, below a table, or on stderr beside a list of names.
+    /// Prints a report with its gaps: as fields of a document, below a table, or on stderr for a
+    /// list of names.
     pub(crate) fn print(&self, session: &Session, format: Format, answer: &impl Answer) -> Outcome {
         if format == Format::Name {
             self.gaps().iter().for_each(|gap| session.talk.note(gap));

@@ -1,38 +1,37 @@
-//! What went wrong, why, and the command that would fix it; and the exit code that says which kind.
+//! Command errors: a summary, a cause, a remedy and an exit code.
 
 use std::fmt;
 
 use headwater_client::{Code, Error};
 
-/// How the program ends. The numbers are a promise to scripts.
+/// Process exit codes. Scripts rely on these numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Exit {
-    /// Anything without a code of its own.
+    /// Any error without a more specific code.
     Error = 1,
-    /// The command line cannot be understood.
+    /// Invalid command line.
     Usage = 2,
-    /// What was asked for does not exist.
+    /// The requested object does not exist.
     NotFound = 3,
-    /// No answer in time.
+    /// A request timed out.
     Timeout = 4,
-    /// Some of it was done and some was not.
+    /// The command succeeded only in part.
     Partial = 5,
-    /// Ctrl-C.
+    /// SIGINT (Ctrl-C).
     Interrupt = 130,
-    /// A polite kill.
+    /// SIGTERM.
     Terminated = 143,
 }
 
-/// Why a command failed, for people.
+/// A user-facing error.
 #[derive(Debug)]
 pub(crate) struct Failure {
-    /// Exit code.
     pub(crate) exit: Exit,
-    /// What went wrong, in one line.
+    /// One-line summary.
     pub(crate) what: String,
-    /// Why, if that is known.
+    /// The cause, if known.
     pub(crate) why: Option<String>,
-    /// What to do: a command where there is one.
+    /// The remedy, as a command if there is one.
     pub(crate) fix: Option<String>,
 }
 
@@ -40,7 +39,7 @@ pub(crate) struct Failure {
 pub(crate) type Outcome<T = ()> = Result<T, Failure>;
 
 impl Failure {
-    /// A failure with exit code 1.
+    /// Creates a failure with exit code 1.
     pub(crate) fn new(what: impl Into<String>) -> Failure {
         Failure {
             exit: Exit::Error,
@@ -50,42 +49,42 @@ impl Failure {
         }
     }
 
-    /// A command line that cannot be understood.
+    /// Creates a usage error, with exit code 2.
     pub(crate) fn usage(what: impl Into<String>) -> Failure {
         Failure::new(what).exit(Exit::Usage)
     }
 
-    /// The same with another exit code.
+    /// Sets the exit code.
     pub(crate) fn exit(mut self, exit: Exit) -> Failure {
         self.exit = exit;
         self
     }
 
-    /// The same with a reason.
+    /// Sets the cause.
     pub(crate) fn why(mut self, why: impl Into<String>) -> Failure {
         self.why = Some(why.into());
         self
     }
 
-    /// The same with a remedy.
+    /// Sets the remedy.
     pub(crate) fn fix(mut self, fix: impl Into<String>) -> Failure {
         self.fix = Some(fix.into());
         self
     }
 
-    /// Whether a topic was to be created that is there already.
+    /// Whether creating a topic failed because it already exists.
     pub(crate) fn topic_exists(error: &Error) -> bool {
         error
             .broker()
             .is_some_and(|broker| broker.code == Code::AlreadyExists)
     }
 
-    /// The reader of our output has gone (`| head`), which is no failure.
+    /// Whether stdout was closed by its reader (`| head`), which is not an error.
     pub(crate) fn is_broken_pipe(&self) -> bool {
         self.exit == Exit::Error && self.what == BROKEN_PIPE
     }
 
-    /// What the SDK or the broker says about `doing` ("create topic flights").
+    /// Converts an SDK error. `action` completes "cannot …", for example "create topic flights".
     pub(crate) fn from_client(doing: &str, error: &Error) -> Failure {
         let failure = Failure::new(format!("cannot {doing}")).why(error.to_string());
         let reason = error.reason();
@@ -101,7 +100,7 @@ impl Failure {
 const BROKEN_PIPE: &str = "broken pipe";
 
 impl From<std::io::Error> for Failure {
-    /// Of writing to stdout; files say their name.
+    /// For errors writing to stdout. File errors are converted where the path is known.
     fn from(error: std::io::Error) -> Failure {
         if error.kind() == std::io::ErrorKind::BrokenPipe {
             return Failure::new(BROKEN_PIPE);
@@ -139,7 +138,7 @@ fn exit_of(error: &Error) -> Exit {
 fn remedy(error: &Error, reason: &str) -> Option<String> {
     let fact = |name: &str| error.broker().and_then(|broker| broker.metadata.get(name));
     let reason = match error {
-        // What has stood in the way until the time was over.
+        // Use the error that blocked delivery until the timeout.
         Error::DeliveryTimeout { cause, .. } if cause.contains("(STORAGE_FULL)") => "STORAGE_FULL",
         _ => reason,
     };

@@ -1,11 +1,11 @@
-//! Flags of every command.
+//! Global flags.
 
 use std::time::Duration;
 
 use crate::talk::ColorChoice;
 use crate::units::parse_duration;
 
-/// Flags of every command.
+/// Flags shared by all commands.
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Global options")]
 pub(crate) struct Global {

@@ -1,9 +1,11 @@
-//! `headwater`: the command line of Headwater.
+//! `headwater`: the Headwater command-line interface.
 //!
-//! `args` is what can be said, `commands` is one file per command, `records` turns text into
-//! records and back, `session` knows the flags and the cluster, `kubernetes` has the tunnels. Data
-//! goes to stdout, talk to stderr; `failure` has the exit codes. Under the name `kubectl-headwater`
-//! the program is `headwater k8s`. As `headwater-broker` and `headwater-operator` it is those programs.
+//! `args` defines the command line, `commands` has one file per command, `records` converts between
+//! text and records, `session` holds the global flags and the target cluster, and `kubernetes`
+//! provides tunnels. Data goes to stdout and messages to stderr; `failure` defines the exit codes.
+//!
+//! Invoked as `kubectl-headwater`, the binary runs `headwater k8s`. Invoked as `headwater-broker`
+//! or `headwater-operator`, it runs that program.
 
 mod args;
 mod commands;
@@ -43,7 +45,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 type Main = fn() -> ExitCode;
 
-/// The other programs in this binary, by the start of the name that it is called by.
+/// The other programs in this binary, keyed by the prefix of the name it is invoked by.
 const PROGRAMS: &[(&str, Main)] = &[
     #[cfg(feature = "embedded")]
     ("headwater-broker", headwater_broker::program::main),
@@ -74,7 +76,8 @@ fn command_line() -> ExitCode {
         }
     };
     let outcome = runtime.block_on(run(command, &session));
-    // Threads that wait for stdin or for a quorum must neither hold up the end nor lose the runtime's timers.
+    // Leak the runtime: threads blocked on stdin or on a quorum must neither delay the exit nor
+    // lose the runtime's timers.
     std::mem::forget(runtime);
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
@@ -112,7 +115,8 @@ async fn run(command: Command, session: &Session) -> Outcome {
     }
 }
 
-/// Ctrl-C or a polite kill ends the command at once. Those that have something to say then listen themselves.
+/// Aborts the command on SIGINT or SIGTERM. Commands that need to report or clean up handle the
+/// signals themselves.
 async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     tokio::select! {
         outcome = command => outcome,
@@ -120,16 +124,17 @@ async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) -> Outcome<
     }
 }
 
-/// The client's and, in `quickstart`, the broker's log: warnings unless more is asked for.
+/// Initializes logging for the client and, in `quickstart`, the broker. The default level is
+/// `warn`.
 fn start_log(verbose: u8) {
     let default = match verbose {
-        // What the API server refuses is said once, by the failure.
+        // API server errors are already reported by the `Failure`.
         0 | 1 => "warn,kube_client=off,rustls_platform_verifier=off",
         _ => "info,headwater_client=debug,headwater_broker=debug",
     };
     let filter = tracing_subscriber::EnvFilter::try_from_env("HEADWATER_LOG")
         .unwrap_or_else(|_| default.into())
-        // It logs what is in credentials that it cannot read.
+        // `reqsign` logs the contents of credentials that it cannot parse.
         .add_directive("reqsign=off".parse().expect("a directive"));
     tracing_subscriber::fmt()
         .with_env_filter(filter)

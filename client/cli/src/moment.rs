@@ -1,4 +1,4 @@
-//! Points in time as people write them.
+//! Parsing and formatting of timestamps.
 
 use jiff::fmt::temporal::{Pieces, PiecesOffset, TimeZoneAnnotationKind};
 use jiff::tz::{AmbiguousOffset, TimeZone};
@@ -6,9 +6,13 @@ use jiff::{Timestamp, civil};
 
 use crate::units::parse_duration;
 
-/// Milliseconds since the epoch from `2013-01-01T12:00-05:00`, `2013-01-01T12:00` and
-/// `2013-01-01` (in `zone`, or in a zone that follows in brackets), `12:00` (today), `now`, `-1h` and `+1h` (before and after `now`), and
-/// from seconds or milliseconds since the epoch, which are told apart by their digits.
+/// Parses a point in time into milliseconds since the epoch. Accepted forms:
+///
+/// - `2013-01-01T12:00-05:00`
+/// - `2013-01-01T12:00` and `2013-01-01`, in `zone` or a zone in brackets
+/// - `12:00`, meaning today
+/// - `now`, and `-1h` or `+1h` relative to `now`
+/// - seconds or milliseconds since the epoch, distinguished by length
 pub(crate) fn parse_moment(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, String> {
     let text = text.trim();
     if text == "now" {
@@ -52,8 +56,9 @@ pub(crate) fn parse_moment(text: &str, now: Timestamp, zone: &TimeZone) -> Resul
         })
 }
 
-/// Seconds have had ten digits since 2001 and milliseconds thirteen, and `20130101` is a day. Any
-/// other number would be a time that nobody means.
+/// Epoch seconds have had ten digits since 2001, and milliseconds thirteen. Eight digits are a
+/// date, such as `20130101`. Other lengths are almost certainly mistakes and are rejected, except
+/// for `0`.
 fn from_digits(digits: &str, zone: &TimeZone) -> Result<i64, String> {
     let number = digits.parse::<i64>().ok();
     let day = || {
@@ -97,7 +102,7 @@ fn parse_time_of_day(
     text: &str,
     today_in: impl Fn(&TimeZone) -> civil::Date,
 ) -> Result<Option<Timestamp>, String> {
-    // Without these marks, the month `2013-01` would be 20:13 at offset -01.
+    // Without one of these characters, the month `2013-01` would parse as 20:13 at offset -01.
     if !text.contains([':', '[', 'T', 't']) {
         return Ok(None);
     }
@@ -129,7 +134,7 @@ fn zone_of(pieces: &Pieces<'_>) -> Result<Option<TimeZone>, String> {
 fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
     let out_of_range = |error| format!("is out of range: {error}");
     let Some(time) = pieces.time() else {
-        // The start of the day, also where the clocks skip midnight.
+        // The start of the day, even where a DST change skips midnight.
         return zone
             .to_timestamp(pieces.date().into())
             .map_err(out_of_range);
@@ -164,7 +169,7 @@ fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
     offset.to_timestamp(civil).map_err(out_of_range)
 }
 
-/// `2013-01-01T17:00:00.000Z`.
+/// Formats a timestamp as `2013-01-01T17:00:00.000Z`.
 pub(crate) fn show_utc(timestamp_ms: i64) -> String {
     match Timestamp::from_millisecond(timestamp_ms) {
         Ok(timestamp) => format!("{timestamp:.3}"),
@@ -172,7 +177,7 @@ pub(crate) fn show_utc(timestamp_ms: i64) -> String {
     }
 }
 
-/// `2013-01-01 12:00:00.000`, in `zone`.
+/// Formats a timestamp as `2013-01-01 12:00:00.000`, in `zone`.
 pub(crate) fn show_in(timestamp_ms: i64, zone: &TimeZone) -> String {
     match Timestamp::from_millisecond(timestamp_ms) {
         Ok(timestamp) => timestamp

@@ -1,4 +1,4 @@
-//! Answers on stdout: a table for people, JSON and YAML for programs.
+//! Command output on stdout: tables for people, JSON and YAML for programs.
 
 use std::io::Write;
 use std::os::fd::AsFd as _;
@@ -10,7 +10,7 @@ use tokio::net::unix::pipe;
 
 use crate::failure::{Failure, Outcome};
 
-/// Form of an answer.
+/// Output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Format {
     /// Columns for people.
@@ -20,11 +20,11 @@ pub(crate) enum Format {
     Json,
     /// The same as YAML.
     Yaml,
-    /// Names only, one a line.
+    /// Names only, one per line.
     Name,
 }
 
-/// `-o` of the commands that answer with one document.
+/// The `-o` flag of commands that print a single document.
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub(crate) struct OutputArgs {
     /// Output format: table, json, yaml or name
@@ -38,15 +38,15 @@ pub(crate) struct OutputArgs {
     pub(crate) output: Format,
 }
 
-/// What one answer looks like in every form.
+/// A command's output, printable in every `Format`.
 pub(crate) trait Answer: Serialize {
-    /// For people.
+    /// Renders the output for `-o table`.
     fn table(&self) -> String;
-    /// For scripts.
+    /// Lists the names for `-o name`.
     fn names(&self) -> Vec<String>;
 }
 
-/// Prints an answer.
+/// Prints `output` to stdout in the given format.
 pub(crate) fn print(format: Format, answer: &impl Answer) -> Outcome {
     let text = match format {
         Format::Table => answer.table(),
@@ -68,12 +68,12 @@ pub(crate) fn line(text: &str) -> Outcome {
     Ok(out.flush()?)
 }
 
-/// Returns when the program behind the pipe has ended, as `head` does when it has enough.
+/// Completes when the reader of the stdout pipe exits, as `head` does.
 pub(crate) async fn reader_gone() -> Failure {
     let stdout = std::io::stdout().as_fd().try_clone_to_owned();
     let closed = match stdout.and_then(pipe::Sender::from_owned_fd_unchecked) {
         Ok(stdout) => stdout.ready(Interest::ERROR).await.is_ok(),
-        // A file has no reader.
+        // Not a pipe: a file has no reader that could exit.
         Err(_) => false,
     };
     match closed {
@@ -83,10 +83,10 @@ pub(crate) async fn reader_gone() -> Failure {
 }
 
 fn unprintable(error: impl std::error::Error) -> Failure {
-    Failure::new("cannot print the answer").why(error.to_string())
+    Failure::new("cannot format the output").why(error.to_string())
 }
 
-/// Columns without borders, as wide as the terminal allows; `right` are the columns of numbers.
+/// Renders a borderless table. `right` lists the right-aligned columns.
 pub(crate) fn columns(
     header: &[&str],
     right: &[usize],
@@ -111,7 +111,7 @@ pub(crate) fn columns(
         .join("\n")
 }
 
-/// `name  value` lines, values aligned.
+/// Renders `name  value` lines with aligned values.
 pub(crate) fn facts(pairs: &[(&str, String)]) -> String {
     let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     let line = |(name, value): &(&str, String)| format!("{name:width$}   {value}");

@@ -1,23 +1,21 @@
-//! Where a cluster is: at an address, or in a Kubernetes that tunnels lead into.
+//! The location of a cluster: an address, or a Cluster in Kubernetes that is reached by tunnel.
 
 use std::fmt;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-/// One cluster by name.
+/// A named cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "Written", into = "Written")]
+#[serde(try_from = "StoredContext", into = "StoredContext")]
 pub(crate) struct Context {
-    /// What it is called here.
     pub(crate) name: String,
-    /// Where it is.
     pub(crate) place: Place,
-    /// Namespace of topic names without one; `None` is the cluster's default.
+    /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,
 }
 
-/// Where a cluster is.
+/// The location of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
     /// `host:port`.
@@ -26,18 +24,18 @@ pub(crate) enum Place {
     Kubernetes(InKubernetes),
 }
 
-/// A Cluster resource, and the way to it.
+/// A Cluster resource and the kubeconfig context that reaches it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct InKubernetes {
     /// Name of the Cluster.
     pub(crate) cluster: String,
-    /// Its namespace.
+    /// Namespace of the Cluster.
     pub(crate) namespace: String,
-    /// Context of the kubeconfig; absent inside of a pod.
+    /// The kubeconfig context. `None` inside a pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) context: Option<String>,
-    /// The kubeconfig; absent is the one that kubectl would use.
+    /// The kubeconfig path. `None` means the one that kubectl would use.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) kubeconfig: Option<PathBuf>,
 }
@@ -62,7 +60,7 @@ impl fmt::Display for Place {
     }
 }
 
-/// A context as it stands in the file.
+/// The serialized form of a context.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Written {

@@ -1,4 +1,4 @@
-//! Where to start and where to end reading: `--from` and `--until`.
+//! Start and end positions of a read: `--from` and `--until`.
 
 use std::str::FromStr;
 
@@ -8,37 +8,38 @@ use jiff::Timestamp;
 use crate::moment::parse_moment;
 use crate::units::parse_count;
 
-/// Where to start.
+/// The start position of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum From {
     /// The oldest record of each partition.
     Begin,
-    /// Behind the newest record of each partition.
+    /// After the newest record of each partition.
     End,
-    /// The newest so many records, over all partitions, by timestamp.
+    /// The newest N records across all partitions, by timestamp.
     Last(u64),
-    /// The first record of each partition that is at least this old, in milliseconds since the
+    /// The first record of each partition with at least this timestamp, in milliseconds since the
     /// epoch.
     Time(i64),
     /// This offset, in each partition.
     Offset(u64),
 }
 
-/// Where to end; what stands there is not read.
+/// The exclusive end position of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Until {
-    /// What is the end when the command starts.
+    /// The end of each partition when the command starts.
     End,
-    /// The first record of each partition with at least this timestamp, in milliseconds since
-    /// the epoch. Among those that exist when the command starts, or, if it waits for new ones, when
-    /// the clock shows that time.
+    /// The first record of each partition with at least this timestamp, in milliseconds since the
+    /// epoch. It is looked up when the command starts or, with `--follow`, when the clock reaches
+    /// that time.
     Time(i64),
     /// This offset, in each partition.
     Offset(u64),
 }
 
 impl From {
-    /// As the broker is asked; `Last` is asked of each partition and cut down afterwards.
+    /// Converts to the SDK's position. `Last` is requested from each partition and trimmed
+    /// afterwards.
     pub(crate) fn position(self) -> Position {
         match self {
             From::Begin => Position::Earliest,

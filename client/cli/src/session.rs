@@ -1,4 +1,4 @@
-//! What a command runs with: the flags, the voice, and the way to the cluster.
+//! The context of a command: global flags, stderr output, and the connection to the cluster.
 
 use std::time::Duration;
 
@@ -11,28 +11,27 @@ use crate::kubernetes::Tunnel;
 use crate::place::Place;
 use crate::talk::Talk;
 
-/// A connection that has not come about by then will not; a shorter `--timeout` bounds it too.
+/// Maximum time to connect. A shorter `--timeout` also applies.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The SDK's bound of a record's time on its way.
+/// Upper bound of the delivery timeout, equal to the SDK's default.
 const DELIVERY_TIMEOUT_MAX: Duration = Duration::from_secs(120);
 
-/// What a command runs with.
+/// State shared by all commands.
 #[derive(Clone, Debug)]
 pub(crate) struct Session {
-    /// The voice.
+    /// Prints notes, prompts and progress to stderr.
     pub(crate) talk: Talk,
-    /// How long one request may take.
+    /// Timeout of each request.
     pub(crate) timeout: Duration,
-    /// How much to say, 0 to 2.
+    /// Verbosity, from 0 to 2.
     pub(crate) verbose: u8,
     flags: Choice,
-    /// The way into Kubernetes, if the cluster is there.
+    /// The tunnel to the cluster, used if it is in Kubernetes.
     tunnel: Tunnel,
 }
 
 impl Session {
-    /// From the global flags.
     pub(crate) fn new(global: Global) -> Session {
         Session {
             talk: Talk::new(global.color, global.quiet),
@@ -47,7 +46,7 @@ impl Session {
         }
     }
 
-    /// Which cluster to talk to.
+    /// Resolves the cluster to connect to.
     pub(crate) fn target(&self) -> Outcome<Target> {
         let needs_file = self.flags.endpoint.is_none();
         let contexts = match needs_file {
@@ -55,7 +54,8 @@ impl Session {
             false => Ok(Contexts::default()),
         };
         let env = Choice::from_env();
-        // Without a home directory there are no contexts, which is fine unless one is asked for.
+        // Without a home directory there are no contexts, which is an error only if one is
+        // requested.
         let asks = self.flags.context.is_some() || env.context.is_some();
         let contexts = match contexts {
             Err(failure) if asks || Contexts::path().is_ok() => return Err(failure),
@@ -74,13 +74,13 @@ impl Session {
         self.flags.endpoint.as_deref()
     }
 
-    /// Context from the flags alone, for those who know no contexts.
+    /// Context from the flags alone, for commands that reject it.
     #[cfg(feature = "kubernetes")]
     pub(crate) fn context_flag(&self) -> Option<&str> {
         self.flags.context.as_deref()
     }
 
-    /// Where to connect to: the cluster's address, or this end of a tunnel to it.
+    /// Returns the address to connect to: the cluster's own, or the local end of a tunnel.
     pub(crate) async fn endpoint(&self, place: &Place) -> Outcome<String> {
         match place {
             Place::Endpoint(endpoint) => Ok(endpoint.clone()),
@@ -88,7 +88,7 @@ impl Session {
         }
     }
 
-    /// How the cluster at `endpoint` is talked to.
+    /// Returns the SDK configuration for `endpoint`.
     pub(crate) fn client_config(&self, endpoint: &str) -> ClientConfig {
         ClientConfig::new(endpoint)
             .client_id("headwater-cli")
@@ -96,12 +96,12 @@ impl Session {
             .request_timeout(self.timeout)
     }
 
-    /// How long a record may take until it is stored.
+    /// Maximum time for a record to be stored.
     pub(crate) fn delivery_timeout(&self) -> Duration {
         self.timeout.min(DELIVERY_TIMEOUT_MAX)
     }
 
-    /// A connection to the cluster, for `doing`.
+    /// Connects to the target cluster. `action` completes "cannot …" in errors.
     pub(crate) async fn connect(&self, doing: &str) -> Outcome<(Client, Target)> {
         let target = self.target()?;
         let endpoint = self.endpoint(&target.place).await?;
@@ -126,7 +126,7 @@ impl Session {
         Ok((client, target))
     }
 
-    /// The same, for administration.
+    /// Like `connect`, but returns the admin client.
     pub(crate) async fn admin(&self, doing: &str) -> Outcome<(Admin, Target)> {
         let (client, target) = self.connect(doing).await?;
         Ok((client.admin(), target))

@@ -1,13 +1,14 @@
-//! How somebody ends the program: with Ctrl-C, or with a polite kill, as `timeout`, containers and services do.
+//! Stop signals: SIGINT from Ctrl-C, and SIGTERM from `timeout`, container runtimes and service
+//! managers.
 
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::failure::{Exit, Failure};
 
-/// Waits for either; the exit code that tells which it was.
+/// Waits for SIGINT or SIGTERM and returns the matching exit code.
 pub(crate) async fn stop_signal() -> Exit {
     let Ok(mut terminate) = signal(SignalKind::terminate()) else {
-        // Without it Ctrl-C is still there.
+        // Without a SIGTERM handler, fall back to Ctrl-C alone.
         drop(tokio::signal::ctrl_c().await);
         return Exit::Interrupt;
     };
@@ -17,7 +18,7 @@ pub(crate) async fn stop_signal() -> Exit {
     }
 }
 
-/// The same, as the end of a command.
+/// Waits for a stop signal and returns it as the command's failure.
 pub(crate) async fn interrupted() -> Failure {
     Failure::new("interrupted").exit(stop_signal().await)
 }

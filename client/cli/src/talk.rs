@@ -1,4 +1,4 @@
-//! What is said on stderr, and whether it is coloured. Data goes to stdout and never through here.
+//! Messages on stderr, and colours. Data goes to stdout and never through this module.
 
 use std::fmt::Display;
 use std::io::{IsTerminal, Write};
@@ -8,7 +8,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use crate::failure::Failure;
 
-/// When to colour.
+/// Values of `--color`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum ColorChoice {
     /// On a terminal, unless NO_COLOR is set.
@@ -31,42 +31,42 @@ impl ColorChoice {
     }
 }
 
-/// Colours of one stream, or none.
+/// Applies ANSI colours for one stream, or nothing if colour is off.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Paint {
     on: bool,
 }
 
 impl Paint {
-    /// For text that must stay plain.
+    /// Never applies colours.
     pub(crate) const PLAIN: Paint = Paint { on: false };
 
-    /// Headings and what matters most.
+    /// For headings and emphasis.
     pub(crate) fn bold(self, text: impl Display) -> String {
         self.wrap("1", text)
     }
 
-    /// What matters least.
+    /// For secondary details.
     pub(crate) fn dim(self, text: impl Display) -> String {
         self.wrap("2", text)
     }
 
-    /// What went well.
+    /// For success.
     pub(crate) fn green(self, text: impl Display) -> String {
         self.wrap("32", text)
     }
 
-    /// What needs a look.
+    /// For warnings.
     pub(crate) fn yellow(self, text: impl Display) -> String {
         self.wrap("33", text)
     }
 
-    /// What failed.
+    /// For errors.
     pub(crate) fn red(self, text: impl Display) -> String {
         self.wrap("31", text)
     }
 
-    /// Names and commands.
+    /// For names and commands.
     pub(crate) fn cyan(self, text: impl Display) -> String {
         self.wrap("36", text)
     }
@@ -80,7 +80,7 @@ impl Paint {
     }
 }
 
-/// The voice of the program.
+/// Prints notes, errors, prompts and progress bars to stderr.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Talk {
     /// Colours of stderr.
@@ -92,7 +92,6 @@ pub(crate) struct Talk {
 }
 
 impl Talk {
-    /// From the global flags.
     pub(crate) fn new(color: ColorChoice, quiet: bool) -> Talk {
         let terminal = std::io::stderr().is_terminal();
         Talk {
@@ -107,14 +106,14 @@ impl Talk {
         }
     }
 
-    /// One line for people. Not said with `--quiet`.
+    /// Prints an informational line, unless `--quiet` is set.
     pub(crate) fn note(&self, text: impl Display) {
         if !self.quiet {
             self.say(text);
         }
     }
 
-    /// What went wrong; said even with `--quiet`.
+    /// Prints a failure, even with `--quiet`.
     pub(crate) fn failure(&self, failure: &Failure) {
         let text = failure.to_string();
         let painted = text
@@ -124,8 +123,8 @@ impl Talk {
         self.say(painted);
     }
 
-    /// A line that shows how far a long task is, on a terminal only: of so many bytes, or else a
-    /// count of records.
+    /// Returns a progress bar, hidden unless stderr is a terminal. It counts bytes if `bytes_total`
+    /// is given, otherwise records.
     pub(crate) fn progress(&self, bytes_total: Option<u64>) -> ProgressBar {
         if self.quiet || !self.terminal {
             return ProgressBar::hidden();
@@ -140,13 +139,13 @@ impl Talk {
                 "  {human_pos} records · {per_sec} · {elapsed}",
             ),
         };
-        let style = ProgressStyle::with_template(template).expect("the template is ours");
+        let style = ProgressStyle::with_template(template).expect("the template is valid");
         bar.set_style(style.progress_chars("━━─"));
         bar.enable_steady_tick(Duration::from_millis(200));
         bar
     }
 
-    /// Asks before something that is not harmless. Without a terminal the answer must be in the flags.
+    /// Prompts for confirmation of a risky action. Without a terminal, `--yes` is required.
     pub(crate) fn confirm(&self, question: &str, yes: bool) -> Result<(), Failure> {
         if yes {
             return Ok(());
@@ -159,7 +158,7 @@ impl Talk {
             .fix("add --yes to the same command"));
         }
         let mut stderr = std::io::stderr();
-        // A terminal that cannot be written to cannot be asked; reading then decides.
+        // Ignore write errors: the read below decides the outcome.
         let _ = write!(stderr, "{} {question} [y/N] ", self.err.yellow("?"));
         let _ = stderr.flush();
         let mut answer = String::new();
@@ -173,7 +172,7 @@ impl Talk {
     }
 
     fn say(&self, text: impl Display) {
-        // Nobody is left to tell when stderr itself is gone.
+        // If stderr is closed, there is nowhere to report the error.
         let _ = writeln!(std::io::stderr(), "{text}");
     }
 }

@@ -1,21 +1,21 @@
-//! Sizes, durations and counts as people write them, and back.
+//! Parsing and formatting of sizes, durations and counts.
 
 use std::time::Duration;
 
 use headwater_settings::{size, time_ms};
 
-/// Bytes, as the broker's configuration has them: `512`, `64KiB`, `10MB`.
+/// Parses a size in the syntax of the broker's configuration: `512`, `64KiB`, `10MB`.
 pub(crate) fn parse_bytes(text: &str) -> Result<u64, String> {
     size(text).map_err(|problem| format!("{text:?} {problem}"))
 }
 
-/// A duration, as the broker's configuration has it: `250ms`, `1h30m`, `7d`.
+/// Parses a duration in the syntax of the broker's configuration: `250ms`, `1h30m`, `7d`.
 pub(crate) fn parse_duration(text: &str) -> Result<Duration, String> {
     let ms = time_ms(text).map_err(|problem| format!("{text:?} {problem}"))?;
     Ok(Duration::from_millis(ms))
 }
 
-/// A count from `500`, `10k`, `2M`, `1_000`: a size without bytes and powers of two.
+/// Parses a count such as `500`, `10k`, `2M` or `1_000`. Byte and binary suffixes are rejected.
 pub(crate) fn parse_count(text: &str) -> Result<u64, String> {
     let plain = text.replace(['_', ','], "");
     let is_count = !plain.contains(['b', 'B', 'i', 'I']);
@@ -23,7 +23,7 @@ pub(crate) fn parse_count(text: &str) -> Result<u64, String> {
     count.ok_or_else(|| format!("{text:?} is not a count; write 500, 10k or 2M"))
 }
 
-/// `1.5 MiB`.
+/// Formats a size, such as `1.5 MiB`.
 pub(crate) fn show_bytes(bytes: u64) -> String {
     const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
     let mut value = bytes as f64;
@@ -38,7 +38,7 @@ pub(crate) fn show_bytes(bytes: u64) -> String {
     }
 }
 
-/// `336,776`.
+/// Formats a count with thousands separators, such as `336,776`.
 pub(crate) fn show_count(count: u64) -> String {
     let digits = count.to_string();
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);
@@ -51,14 +51,14 @@ pub(crate) fn show_count(count: u64) -> String {
     text
 }
 
-/// `1 record`, `336,776 records`; what cannot be counted is none.
+/// Formats a count with its noun: `1 record`, `336,776 records`. A negative count is shown as 0.
 pub(crate) fn show_many(count: impl TryInto<u64>, what: &str) -> String {
     let count = count.try_into().unwrap_or(0);
     let plural = if count == 1 { "" } else { "s" };
     format!("{} {what}{plural}", show_count(count))
 }
 
-/// `7d`, `1h30m`, `2.5s`, `250ms`, `80µs`, `0`: short, for people.
+/// Formats a duration compactly: `7d`, `1h30m`, `2.5s`, `250ms`, `80µs`, `0`.
 pub(crate) fn show_duration(duration: Duration) -> String {
     let micros = duration.as_micros();
     if micros == 0 {
@@ -91,7 +91,7 @@ pub(crate) fn show_duration(duration: Duration) -> String {
     text
 }
 
-/// `20s`, `4m`, `5h`, `3d`: how long ago, in the largest unit that fits.
+/// Formats an age in its largest unit: `20s`, `4m`, `5h`, `3d`.
 pub(crate) fn show_age(age: Duration) -> String {
     let seconds = age.as_secs();
     let (unit, size) = match seconds {

@@ -1,8 +1,8 @@
-//! Time zones, also on machines without a time zone database, such as the image.
+//! Time zone lookup that also works without a time zone database, as in the container image.
 
 use jiff::tz::TimeZone;
 
-/// The machine's zone, or the one that `TZ` names; UTC if neither is known.
+/// Returns the system's zone, or else the one named by `TZ`, or else UTC.
 pub(crate) fn local() -> TimeZone {
     let from_variable = || bundled(std::env::var("TZ").ok()?.trim_start_matches(':'));
     let zone = TimeZone::try_system().ok().or_else(from_variable);

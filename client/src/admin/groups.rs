@@ -1,4 +1,4 @@
-//! Groups and their offsets.
+//! Admin operations on consumer groups and their offsets.
 
 use headwater_proto::v1;
 use headwater_proto::v1::reset_offsets_request::To;
@@ -9,22 +9,23 @@ use crate::record::Position;
 use crate::types::{GetGroupResponse, Group, GroupOffset, ResetOffset};
 use crate::wire::partition_number;
 
-/// Where the offsets of a group are moved.
+/// The target of [`Admin::reset_offsets`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetTo {
-    /// To this place in each partition.
+    /// Moves each partition's offset to this position.
     Position(Position),
-    /// So many records on, or back if negative; never past either end of the log.
+    /// Moves each offset forward by this many records, or backward if negative. The result is
+    /// clamped to the log's range.
     Shift(i64),
 }
 
-/// A group is named by `name` or `namespace/name`.
+/// Splits `name` or `namespace/name` into namespace and name.
 fn split(group: &str) -> (String, String) {
     let (namespace, name) = group.split_once('/').unwrap_or(("", group));
     (namespace.to_owned(), name.to_owned())
 }
 
-/// Partitions by topic; a topic without any is meant as a whole.
+/// Converts a selection of partitions by topic. An empty partition list selects the whole topic.
 fn partitions(asked: &[(String, Vec<u32>)]) -> Vec<v1::TopicPartitions> {
     let topic = |(topic, partitions): &(String, Vec<u32>)| v1::TopicPartitions {
         topic: topic.clone(),
@@ -34,7 +35,8 @@ fn partitions(asked: &[(String, Vec<u32>)]) -> Vec<v1::TopicPartitions> {
 }
 
 impl Admin {
-    /// All groups by name, of one namespace or (`None`) of all.
+    /// Lists the consumer groups of one namespace, or of all namespaces if `namespace` is `None`,
+    /// sorted by name.
     pub async fn list_groups(&self, namespace: Option<&str>) -> Result<Vec<Group>, Error> {
         let mut groups = Vec::new();
         let mut page_token = String::new();
@@ -50,21 +52,21 @@ impl Admin {
                 return Ok(groups);
             }
             if answer.next_page_token == page_token {
-                let message = "the same page of groups comes again and again";
+                let message = "the broker returned the same page of groups twice";
                 return Err(Error::protocol(message));
             }
             page_token = answer.next_page_token;
         }
     }
 
-    /// A group with its members, who reads what, and how far behind each partition is.
+    /// Describes a group: its members, their assignments, and the lag of each partition.
     pub async fn get_group(&self, group: &str) -> Result<GetGroupResponse, Error> {
         let (namespace, group) = split(group);
         let request = self.any().unary(v1::GetGroupRequest { namespace, group });
         self.answer(self.any().group_service().get_group(request).await)
     }
 
-    /// Deletes a group without members, with its offsets.
+    /// Deletes a group and its committed offsets. The group must have no members.
     pub async fn delete_group(&self, group: &str) -> Result<(), Error> {
         let (namespace, group) = split(group);
         let request = self
@@ -74,7 +76,7 @@ impl Admin {
         self.answer(deleted).map(drop)
     }
 
-    /// The committed offsets of a group.
+    /// Returns the committed offsets of a group.
     pub async fn group_offsets(&self, group: &str) -> Result<Vec<GroupOffset>, Error> {
         let (namespace, group) = split(group);
         let request = self.any().unary(v1::FetchOffsetsRequest {
@@ -86,8 +88,11 @@ impl Admin {
         Ok(self.answer(answer)?.offsets)
     }
 
-    /// Moves the offsets of a group without members, of these topics and partitions (all of a topic where none is named) or,
-    /// if nothing is named, of all that have one. With `validate_only` it says what that would do.
+    /// Resets the committed offsets of a group, which must have no members.
+    ///
+    /// `selection` lists topics with their partitions; an empty partition list selects the whole
+    /// topic. If `selection` is empty, every partition with a committed offset is reset. With
+    /// `validate_only`, the result is returned but nothing is changed.
     pub async fn reset_offsets(
         &self,
         group: &str,

@@ -1,5 +1,7 @@
-//! Operations on brokers. Each is accepted at once and goes on by itself, and says what it moves. With `validate_only`
-//! nothing is done.
+//! Admin operations on brokers and replica placement.
+//!
+//! An operation returns its plan as soon as it is accepted, and continues in the background. With
+//! `validate_only`, only the plan is computed.
 
 use headwater_proto::v1;
 
@@ -9,13 +11,16 @@ use crate::types::{GetQuorumResponse, Plan, ReplaceBrokerResponse};
 use crate::wire::partition_number;
 
 impl Admin {
-    /// The brokers that decide on the metadata.
+    /// Returns the state of the metadata quorum: its leader, term and voters.
     pub async fn quorum(&self) -> Result<GetQuorumResponse, Error> {
         let request = self.any().unary(v1::GetQuorumRequest {});
         self.answer(self.any().cluster_service().get_quorum(request).await)
     }
 
-    /// Has a broker hand over what it leads, and gives it no new replicas.
+    /// Moves leadership off a broker and stops placing new replicas on it.
+    ///
+    /// Returns the planned moves, which continue in the background. With `validate_only`, nothing
+    /// is changed.
     pub async fn drain_broker(&self, broker_id: i32, validate_only: bool) -> Result<Plan, Error> {
         let request = self.any().unary(v1::DrainBrokerRequest {
             broker_id,
@@ -25,7 +30,9 @@ impl Admin {
         present(answer.plan, "DrainBrokerResponse.plan")
     }
 
-    /// Ends a drain, or stops a decommission that is not done.
+    /// Reverts a drain, or cancels a decommission that is still in progress.
+    ///
+    /// With `validate_only`, returns the plan without changing anything.
     pub async fn undrain_broker(&self, broker_id: i32, validate_only: bool) -> Result<Plan, Error> {
         let request = self.any().unary(v1::UndrainBrokerRequest {
             broker_id,
@@ -35,7 +42,10 @@ impl Admin {
         present(answer.plan, "UndrainBrokerResponse.plan")
     }
 
-    /// Moves a broker's replicas to others. Then it leaves the cluster for good.
+    /// Moves all replicas off a broker, then permanently removes it from the cluster.
+    ///
+    /// Returns the planned moves, which continue in the background. With `validate_only`, nothing
+    /// is changed.
     pub async fn decommission_broker(
         &self,
         broker_id: i32,
@@ -50,8 +60,11 @@ impl Admin {
         present(answer.plan, "DecommissionBrokerResponse.plan")
     }
 
-    /// Gives the replicas of a broker whose disk is lost to `replacement`, or to the broker that has just taken its place.
-    /// Refused without `accept_loss` where nobody else has a complete copy of a partition.
+    /// Reassigns the replicas of a broker whose disk is lost to `replacement`, or by default to the
+    /// new broker that has taken its place.
+    ///
+    /// If the lost disk held the only complete copy of a partition, the request is rejected unless
+    /// `accept_loss` is set. With `validate_only`, nothing is changed.
     pub async fn replace_broker(
         &self,
         broker_id: i32,
@@ -68,7 +81,10 @@ impl Admin {
         self.answer(self.any().cluster_service().replace_broker(request).await)
     }
 
-    /// Spreads replicas and leaders evenly over the brokers.
+    /// Spreads replicas and leaders evenly across the brokers.
+    ///
+    /// Returns the planned moves, which continue in the background. With `validate_only`, nothing
+    /// is changed.
     pub async fn rebalance_partitions(&self, validate_only: bool) -> Result<Plan, Error> {
         let request = v1::RebalancePartitionsRequest { validate_only };
         let request = self.any().unary(request);
@@ -77,7 +93,10 @@ impl Admin {
         present(answer.plan, "RebalancePartitionsResponse.plan")
     }
 
-    /// Moves one partition to other brokers, of which the first is to lead. With none its move ends.
+    /// Reassigns one partition to the brokers in `replicas`. The first is the preferred leader.
+    ///
+    /// An empty list cancels the partition's current reassignment. With `validate_only`, returns
+    /// the plan without changing anything.
     pub async fn move_partition(
         &self,
         topic: &str,
@@ -95,7 +114,10 @@ impl Admin {
         present(answer.plan, "MovePartitionResponse.plan")
     }
 
-    /// Has a broker lead a partition that has no leader. Records that this replica does not have are lost.
+    /// Forces an unclean leader election: makes a broker the leader of a partition that has none.
+    ///
+    /// Records that this broker's replica lacks are lost. With `validate_only`, returns the plan
+    /// without changing anything.
     pub async fn elect_leader_with_loss(
         &self,
         topic: &str,

@@ -1,4 +1,4 @@
-//! Partitions: who leads them, and how far they reach.
+//! Admin operations on partitions: leaders, offsets and record deletion.
 
 use headwater_proto::v1;
 
@@ -9,21 +9,25 @@ use crate::types::{DeletedRecords, ListPartitionsResponse, Partition, PartitionO
 use crate::wire::{partition_number, wire_offset};
 
 impl Admin {
-    /// The partitions of a topic: leaders, replicas, offsets, sizes. A partition without an answer from its leader is
-    /// [`unreported`](Partition::unreported), and its offsets and sizes are 0.
+    /// Lists a topic's partitions with their leaders, replicas, offsets and sizes.
+    ///
+    /// A partition whose leader did not respond is marked [`unreported`](Partition::unreported),
+    /// and its offsets and sizes are 0.
     pub async fn list_partitions(&self, topic: &str) -> Result<Vec<Partition>, Error> {
         Ok(self.describe_partitions(topic).await?.partitions)
     }
 
-    /// The same, with the leaders that did not answer.
+    /// Like [`list_partitions`](Admin::list_partitions), but also lists the leaders that did not
+    /// respond.
     pub async fn describe_partitions(&self, topic: &str) -> Result<ListPartitionsResponse, Error> {
         let topic = topic.to_owned();
         let request = self.any().unary(v1::ListPartitionsRequest { topic });
         self.answer(self.any().topic_service().list_partitions(request).await)
     }
 
-    /// Turns positions into offsets; answers come in the order of the questions, and each may
-    /// hold an error of its own.
+    /// Resolves a position to an offset for each of the given partitions.
+    ///
+    /// The results are in the order of `queries`, and each may carry its own error.
     pub async fn list_offsets(
         &self,
         topic: &str,
@@ -41,8 +45,11 @@ impl Admin {
         one_for_each(questions.len(), self.answer(answer)?.offsets)
     }
 
-    /// Moves log starts forward to the given offsets, or to the high watermark (`None`). Answers
-    /// come in the order of the request, and each may hold an error of its own.
+    /// Deletes the records before an offset in each of the given partitions, by advancing the log
+    /// start offset.
+    ///
+    /// An offset of `None` means the high watermark, which deletes all records. The results are in
+    /// the order of `before`, and each may carry its own error.
     pub async fn delete_records(
         &self,
         topic: &str,

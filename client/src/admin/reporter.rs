@@ -1,4 +1,4 @@
-//! Chooses the broker that a report should come from.
+//! Chooses the broker that should serve a cluster-wide report.
 
 use std::collections::BTreeSet;
 use std::future::pending;
@@ -17,11 +17,13 @@ use crate::types::GetClusterResponse;
 type Reporter = (Admin, GetClusterResponse);
 
 impl Admin {
-    /// An `Admin` whose broker is in contact with the metadata quorum, and that broker's description of the cluster.
+    /// Returns an `Admin` connected to a broker that is in contact with the metadata quorum,
+    /// together with that broker's description of the cluster.
     ///
-    /// A broker that is cut off from the others still answers, from stale metadata. If the present one is cut off, silent or
-    /// too old to report on other brokers, this tries the configured and the advertised addresses. If none is better, it
-    /// returns the present one: check [`GetClusterResponse::in_quorum`].
+    /// A broker that is partitioned from the others still responds, but from stale metadata. If the
+    /// current broker is partitioned, unresponsive, or too old to report on other brokers, this
+    /// method tries the configured and advertised addresses. If it finds no better broker, it
+    /// returns the current one, so check [`GetClusterResponse::in_quorum`].
     pub async fn reporter(&self) -> Result<(Admin, GetClusterResponse), Error> {
         let configured: BTreeSet<_> = self.brokers.config().addresses()?.into_iter().collect();
         let fallback = async {
@@ -52,7 +54,8 @@ impl Admin {
         Ok(better.await.unwrap_or_else(|| (self.clone(), cluster)))
     }
 
-    /// Moves the first connection to a broker that is in the quorum, if its present one is not. Returns whether it moved.
+    /// Redirects the bootstrap connection to a broker in the quorum, if its current broker is not.
+    /// Returns whether it did.
     pub(crate) async fn leave_isolated_broker(&self) -> bool {
         let Ok((better, _)) = self.reporter().await else {
             return false;
@@ -69,7 +72,8 @@ impl Admin {
         true
     }
 
-    /// Behind a forwarded port, an advertised address may lead to another cluster than `cluster_id`.
+    /// Returns the first of `addresses` that responds from within the quorum. `cluster_id` filters
+    /// out other clusters, which an advertised address may reach behind a forwarded port.
     async fn first_in_quorum(
         &self,
         addresses: &BTreeSet<String>,

@@ -1,4 +1,4 @@
-//! What a consumer reads, and from where.
+//! Builder and options of a [`Consumer`].
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,26 +14,31 @@ use crate::error::Error;
 use crate::limits;
 use crate::record::Position;
 
-/// What happens to a partition whose position is no longer, or not yet, there.
+/// The action to take when a consumer's position is outside the partition's readable range.
+///
+/// This is comparable to Kafka's `auto.offset.reset`. Set it with
+/// [`ConsumerBuilder::on_out_of_range`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OnOutOfRange {
-    /// [`Error::OffsetOutOfRange`], which names the bounds.
+    /// Return [`Error::OffsetOutOfRange`], which contains the readable range.
     #[default]
     Error,
-    /// It goes on at the oldest record that can be read.
+    /// Resume at the oldest readable record.
     Earliest,
-    /// It goes on behind the newest record.
+    /// Resume after the newest record.
     Latest,
 }
 
-/// Says what a [`Consumer`] reads. At least one of [`topic`](ConsumerBuilder::topic) and
-/// [`partition`](ConsumerBuilder::partition) must be called.
+/// A builder for a [`Consumer`], created by [`Client::consumer`].
+///
+/// Call at least one of [`topic`](ConsumerBuilder::topic) and
+/// [`partition`](ConsumerBuilder::partition) before [`build`](ConsumerBuilder::build).
 #[derive(Clone, Debug)]
 pub struct ConsumerBuilder {
     client: Client,
-    /// Whole topics with their start.
+    /// Whole topics with their start positions.
     topics: Vec<(String, Position)>,
-    /// Single partitions with their start.
+    /// Single partitions with their start positions.
     partitions: Vec<(String, u32, Position)>,
     until_latest: bool,
     on_out_of_range: OnOutOfRange,
@@ -60,13 +65,17 @@ impl ConsumerBuilder {
         }
     }
 
-    /// Reads all partitions of a topic, also those that are added later (from their earliest).
+    /// Subscribes to all partitions of a topic, starting at `start`.
+    ///
+    /// Partitions that are added later are read from their earliest offset.
     pub fn topic(mut self, topic: impl Into<String>, start: Position) -> ConsumerBuilder {
         self.topics.push((topic.into(), start));
         self
     }
 
-    /// Reads one partition. For a partition of a whole topic, another start for it.
+    /// Subscribes to one partition, starting at `start`.
+    ///
+    /// If the whole topic is also subscribed, this overrides the start position of that partition.
     pub fn partition(
         mut self,
         topic: impl Into<String>,
@@ -77,58 +86,74 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Ends when every partition has reached the high watermark that it had at the start.
-    /// Default: false, without end.
+    /// Stops once every partition reaches the high watermark it had when the consumer was built.
+    ///
+    /// Default: `false`, which waits for new records indefinitely.
     pub fn until_latest(mut self, until_latest: bool) -> ConsumerBuilder {
         self.until_latest = until_latest;
         self
     }
 
-    /// What happens when a position is no longer there. Default: an error.
+    /// Sets the action to take when a position is out of range, for example because retention
+    /// deleted the records.
+    ///
+    /// Default: [`OnOutOfRange::Error`].
     pub fn on_out_of_range(mut self, policy: OnOutOfRange) -> ConsumerBuilder {
         self.on_out_of_range = policy;
         self
     }
 
-    /// Goes on behind a damaged range instead of an error. Default: false.
+    /// Skips a damaged range of offsets instead of returning [`Error::DataLoss`].
+    ///
+    /// Default: `false`.
     pub fn skip_data_loss(mut self, skip: bool) -> ConsumerBuilder {
         self.skip_data_loss = skip;
         self
     }
 
-    /// Bound of bytes that are received from one broker and not yet taken, by the stream's HTTP/2 window.
-    /// Default: 8 MiB; at least 64 KiB, at most 1 GiB.
+    /// Sets the maximum number of bytes buffered per broker but not yet consumed. This is the
+    /// stream's HTTP/2 flow-control window.
+    ///
+    /// Default: 8 MiB. The value is clamped to between 64 KiB and 1 GiB.
     pub fn buffer_bytes_max(mut self, bytes: u32) -> ConsumerBuilder {
         self.buffer_bytes_max = bytes.clamp(64 << 10, 1 << 30);
         self
     }
 
-    /// Bound of one message of the stream, which is what `next_batch` returns. Default: 1 MiB;
-    /// a larger batch comes alone.
+    /// Sets the maximum size of one fetch response, which bounds what [`Consumer::next_batch`]
+    /// returns. A larger batch is still delivered, on its own.
+    ///
+    /// Default: 1 MiB.
     pub fn message_bytes_max(mut self, bytes: u32) -> ConsumerBuilder {
         self.message_bytes_max = bytes;
         self
     }
 
-    /// Bound of what `next_batch` decompresses at once, in bytes. The rest of a message comes with
-    /// the next call; a batch that opens to more by itself is [`Error::DecodedTooLarge`].
+    /// Sets the maximum number of bytes that one call of [`Consumer::next_batch`] decompresses.
+    ///
+    /// The rest of a response is returned by the next call. A single batch that exceeds the limit
+    /// causes [`Error::DecodedTooLarge`].
+    ///
     /// Default: 64 MiB, the size of the largest batch that a broker stores.
     pub fn decoded_bytes_max(mut self, bytes: usize) -> ConsumerBuilder {
         self.decoded_bytes_max = bytes;
         self
     }
 
-    /// How often whole topics are looked at for new partitions. Default: 10 s.
+    /// Sets how often subscribed topics are checked for new partitions.
+    ///
+    /// Default: 10 s.
     pub fn refresh_interval(mut self, interval: Duration) -> ConsumerBuilder {
         self.refresh_interval = interval;
         self
     }
 
-    /// Turns the positions into offsets and starts to read.
+    /// Resolves the start positions to offsets and creates the consumer.
     ///
     /// # Errors
     ///
-    /// If a topic or partition does not exist, or the cluster cannot be reached.
+    /// Fails if nothing is subscribed, if a topic or partition does not exist, or if the cluster is
+    /// unreachable.
     pub async fn build(self) -> Result<Consumer, Error> {
         if self.topics.is_empty() && self.partitions.is_empty() {
             return Err(Error::invalid_config(
@@ -144,7 +169,7 @@ impl ConsumerBuilder {
             }
         }
         let mut whole_topics = Vec::new();
-        // By full name, since the same topic may be given by two names.
+        // Keyed by full name, because the same topic may be given under two names.
         let mut starts: BTreeMap<Arc<str>, (Topic, BTreeMap<u32, Position>)> = BTreeMap::new();
         for (name, position) in &self.topics {
             let topic = topics[name].clone();
@@ -171,7 +196,7 @@ impl ConsumerBuilder {
         Ok(consumer)
     }
 
-    /// A consumer that reads nothing yet.
+    /// Creates a consumer without partitions.
     pub(crate) fn empty(self) -> Result<Consumer, Error> {
         let config = self.client.config();
         let admin = self.client.admin();

@@ -1,4 +1,4 @@
-//! What becomes of partitions that cannot be read, and of the others.
+//! Handles errors of single partitions, so that the other partitions keep being read.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -9,7 +9,8 @@ use crate::error::{BrokerError, Error};
 use crate::limits;
 
 impl Consumer {
-    /// What the broker sent of a partition will not do: it is asked for again.
+    /// Handles invalid data from the broker: excludes the partition for now, and fetches it again
+    /// later.
     pub(super) fn unreadable(&mut self, index: usize, error: Error) -> Error {
         self.streams.restart();
         let reading = &self.readings[index];
@@ -18,8 +19,8 @@ impl Consumer {
         error
     }
 
-    /// Deals with the end of a stream: moves the partition that it is about, stops it, or reads the
-    /// others without it. What is transient is no error.
+    /// Handles a stream error by resetting, stopping or temporarily excluding the affected
+    /// partition. Transient errors are swallowed.
     pub(super) async fn failed(&mut self, error: Error) -> Result<(), Error> {
         if let Error::Broker(broker) = &error {
             if broker.reason == "OFFSET_OUT_OF_RANGE" {
@@ -40,11 +41,11 @@ impl Consumer {
         if !error.is_transient() {
             return Err(error);
         }
-        tracing::info!(%error, "the subscription has ended; connecting again");
+        tracing::info!(%error, "the subscription has ended; reconnecting");
         Ok(())
     }
 
-    /// Reads the others for a while without a partition, or without a whole topic.
+    /// Temporarily excludes a partition, or a whole topic, from the subscription.
     fn leave_out(&mut self, topic: &str, partition: Option<u32>) {
         let mut is_new = false;
         for reading in &mut self.readings {
@@ -60,7 +61,7 @@ impl Consumer {
         }
     }
 
-    /// Asks for all partitions again, also for those that were left out.
+    /// Subscribes to all partitions again, including the excluded ones.
     pub(super) fn ask_again(&mut self) {
         self.ask_again_at = None;
         for reading in &mut self.readings {
@@ -69,14 +70,15 @@ impl Consumer {
         self.streams.restart();
     }
 
-    /// Some partition's position cannot be read. Asks for the bounds of all, as of now.
+    /// Handles `OFFSET_OUT_OF_RANGE` by checking every position against its partition's current
+    /// bounds.
     async fn out_of_range(&mut self) -> Result<(), Error> {
         let same_topic = |a: &Reading, b: &Reading| a.full_name == b.full_name;
         for readings in self.readings.chunk_by_mut(same_topic) {
             let bounds = start::bounds(&self.admin, readings).await?;
             for (reading, (log_start_offset, high_watermark)) in readings.iter_mut().zip(bounds) {
                 let is_there = (log_start_offset..=high_watermark).contains(&reading.position);
-                // One that was stopped has been told of.
+                // A stopped partition has already been reported.
                 if is_there || !reading.is_wanted() {
                     continue;
                 }

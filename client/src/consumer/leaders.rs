@@ -1,4 +1,4 @@
-//! Partitions go on with whoever leads them.
+//! Follows leader changes.
 
 use super::Consumer;
 use crate::brokers::leaders;
@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::types::Metadata;
 
 impl Consumer {
-    /// Reads all partitions from their present leaders.
+    /// Updates every partition's leader from `metadata` and restarts the streams.
     pub(super) fn follow(&mut self, metadata: &Metadata) {
         for topic in &metadata.topics {
             let leaders = leaders(&metadata.brokers, topic);
@@ -20,7 +20,7 @@ impl Consumer {
         self.streams.restart();
     }
 
-    /// Reads a partition from the broker that another one has named.
+    /// Switches a partition to the leader named in a `NOT_LEADER` error.
     pub(super) fn led_elsewhere(&mut self, error: &Error) {
         let named = || {
             let broker = error.broker()?;

@@ -1,4 +1,4 @@
-//! Reading records.
+//! The consumer for manually selected topics and partitions.
 
 mod config;
 mod failure;
@@ -27,38 +27,66 @@ use crate::admin::Admin;
 use crate::error::Error;
 use crate::record::{ConsumerRecord, Position};
 
-/// Reads partitions in order, over one stream from each broker that leads some; reconnects and goes on where it was. Made by
-/// [`Client::consumer`](crate::Client::consumer).
+/// Reads records from topics or individual partitions, without a consumer group.
+///
+/// Records of a partition are returned in offset order. The consumer keeps one stream to each
+/// leader, and after a connection failure it reconnects and resumes at the same position. It does
+/// not commit offsets; use a [`GroupConsumer`](crate::GroupConsumer) for that.
+///
+/// Created by [`Client::consumer`](crate::Client::consumer).
+///
+/// # Examples
+///
+/// ```no_run
+/// use headwater_client::Position;
+///
+/// # async fn example(client: headwater_client::Client) -> Result<(), headwater_client::Error> {
+/// let mut consumer = client.consumer().topic("orders", Position::Earliest).build().await?;
+/// while let Some(batch) = consumer.next_batch().await? {
+///     for record in &batch.records {
+///         println!("{}/{}: {:?}", record.partition, record.offset, record.value);
+///     }
+/// }
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Debug)]
 pub struct Consumer {
     admin: Admin,
     streams: Streams,
-    /// By topic and partition.
+    /// Sorted by topic and partition.
     readings: Vec<Reading>,
-    /// Topics whose new partitions join.
+    /// Topics subscribed as a whole, whose new partitions are picked up.
     whole_topics: Vec<Topic>,
-    /// When those were last looked at.
+    /// The last time `whole_topics` were checked for new partitions.
     refreshed: Instant,
     refresh_interval: Duration,
     on_out_of_range: OnOutOfRange,
     skip_data_loss: bool,
     decoded_bytes_max: usize,
-    /// When partitions that were left out are asked for again.
+    /// The time at which to retry the partitions that were excluded after an error.
     ask_again_at: Option<Instant>,
 }
 
 impl Consumer {
-    /// The next records of one partition, never empty. `None` when
-    /// [`until_latest`](ConsumerBuilder::until_latest) was asked for and is reached. May be
-    /// dropped and called again (for example in `select!`) without losing records.
+    /// Returns the next records of one partition. The batch is never empty.
+    ///
+    /// Returns `None` once all partitions are read to their end, if
+    /// [`until_latest`](ConsumerBuilder::until_latest) is set. Otherwise it waits for new records.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. If it is dropped before it completes, for example in `select!`,
+    /// no records are lost.
     ///
     /// # Errors
     ///
-    /// [`Error::OffsetOutOfRange`] and [`Error::DataLoss`] stop their partition until it is
-    /// [`seek`](Consumer::seek)ed; the others go on with the next call. A partition that cannot be
-    /// read for another reason is tried again every few seconds, while the others go on. What is
-    /// transient (a broken connection, a restart of the broker) is not an error: the consumer
-    /// connects again.
+    /// [`Error::OffsetOutOfRange`] and [`Error::DataLoss`] stop the affected partition until you
+    /// [`seek`](Consumer::seek) it; the next call continues with the other partitions. A partition
+    /// that fails for another reason is retried every few seconds while the others continue.
+    ///
+    /// Transient failures, such as a broken connection or a broker restart, are not returned. The
+    /// consumer reconnects instead.
     pub async fn next_batch(&mut self) -> Result<Option<ConsumerBatch>, Error> {
         loop {
             let Some(data) = self.next_data().await? else {
@@ -89,13 +117,15 @@ impl Consumer {
         }
     }
 
-    /// As [`next_batch`](Consumer::next_batch), but the batches as stored, not opened. The first
-    /// may begin below the position, the last may end behind the end, and control batches are
-    /// included.
+    /// Like [`next_batch`](Consumer::next_batch), but returns the batches as stored, without
+    /// decoding them.
+    ///
+    /// The first batch may start before the consumer's position, the last may extend past its end
+    /// offset, and control batches are included.
     ///
     /// # Errors
     ///
-    /// As [`next_batch`](Consumer::next_batch).
+    /// The same as for [`next_batch`](Consumer::next_batch).
     pub async fn next_raw(&mut self) -> Result<Option<RawBatches>, Error> {
         loop {
             let Some(data) = self.next_data().await? else {
@@ -119,7 +149,10 @@ impl Consumer {
         }
     }
 
-    /// All records one by one. The stream ends as `next_batch` does, or after an error.
+    /// Converts the consumer into a stream of individual records.
+    ///
+    /// The stream ends when [`next_batch`](Consumer::next_batch) would return `None`, or after the
+    /// first error.
     pub fn into_stream(self) -> impl Stream<Item = Result<ConsumerRecord, Error>> + Send {
         let state = (Some(self), Vec::new().into_iter());
         futures::stream::unfold(state, |(mut consumer, mut records)| async move {
@@ -135,12 +168,14 @@ impl Consumer {
         })
     }
 
-    /// Goes on from another place; a stopped partition starts again. Adds the partition if it was
-    /// not read before.
+    /// Moves a partition to a new position.
+    ///
+    /// This also resumes a partition that was stopped by an error, and adds the partition if the
+    /// consumer was not reading it.
     ///
     /// # Errors
     ///
-    /// If `position` cannot be turned into an offset.
+    /// Fails if `position` cannot be resolved to an offset.
     pub async fn seek(
         &mut self,
         topic: &str,
@@ -166,7 +201,7 @@ impl Consumer {
         Ok(())
     }
 
-    /// Reads a partition no more.
+    /// Stops reading a partition.
     pub(crate) fn forget(&mut self, full_name: &str, partition: u32) {
         if let Some(index) = self.find(full_name, partition) {
             self.readings.remove(index);
@@ -174,12 +209,12 @@ impl Consumer {
         }
     }
 
-    /// Whether there is a partition that is neither stopped nor at its end.
+    /// Whether any partition is neither stopped nor at its end.
     pub(crate) fn is_reading(&self) -> bool {
         self.readings.iter().any(Reading::is_wanted)
     }
 
-    /// Every partition that is read, with its place, by topic and number.
+    /// Returns the progress of every partition being read, sorted by topic and partition.
     pub fn partitions(&self) -> Vec<PartitionProgress> {
         let progress = |reading: &Reading| PartitionProgress {
             topic: Arc::clone(&reading.topic),
@@ -191,7 +226,8 @@ impl Consumer {
         self.readings.iter().map(progress).collect()
     }
 
-    /// Next offset of a partition; `None` if it is not read.
+    /// Returns the next offset to be read from a partition, or `None` if the consumer is not
+    /// reading it.
     pub fn position(&self, topic: &str, partition: u32) -> Option<u64> {
         let named = |reading: &&Reading| *reading.topic == *topic || *reading.full_name == *topic;
         let mut readings = self.readings.iter().filter(named);
@@ -202,7 +238,7 @@ impl Consumer {
         )
     }
 
-    /// Data of a partition that is wanted, or `None` at the end of all.
+    /// Returns the next data of an active partition, or `None` once all have reached their end.
     async fn next_data(&mut self) -> Result<Option<Data>, Error> {
         loop {
             if !self.readings.iter().any(Reading::is_asked_for) {
@@ -224,7 +260,8 @@ impl Consumer {
                     continue;
                 }
             };
-            // Only now that the others were heard of: their turn comes between any two attempts.
+            // Retry excluded partitions only after an event has arrived, so that the others make
+            // progress between any two attempts.
             if self.ask_again_at.is_some_and(|at| at <= Instant::now()) {
                 self.ask_again();
             }
@@ -263,7 +300,7 @@ impl Consumer {
         let Some(index) = index else {
             let place = format!("{}/{}", data.topic, data.partition);
             self.streams.restart();
-            return Err(Error::protocol(format!("{place} was not asked for")));
+            return Err(Error::protocol(format!("{place} was not requested")));
         };
         self.readings[index].heard(&data);
         let (Ok(next_offset), Ok(high_watermark)) = (
@@ -282,7 +319,7 @@ impl Consumer {
         Ok(wanted.then_some(data))
     }
 
-    /// Looks whether whole topics have more partitions, if it is time.
+    /// Checks subscribed topics for new partitions once the refresh interval has passed.
     async fn refresh(&mut self) -> Result<(), Error> {
         if self.whole_topics.is_empty() || self.refreshed.elapsed() < self.refresh_interval {
             return Ok(());
@@ -292,12 +329,12 @@ impl Consumer {
             let known = &mut self.whole_topics[index];
             match new_partitions(&self.admin, known).await {
                 Ok(added) if added.is_empty() => {}
-                // Before the next topic is looked up: the caller may drop this call there.
+                // Apply this before the next lookup, where the caller may cancel the future.
                 Ok(added) => {
                     self.add(added);
                     self.streams.restart();
                 }
-                Err(error) => tracing::debug!(%error, topic = %known.name, "not looked up again"),
+                Err(error) => tracing::debug!(%error, topic = %known.name, "cannot refresh the topic's partitions"),
             }
         }
         Ok(())
@@ -320,16 +357,16 @@ impl Consumer {
     }
 }
 
-/// What a message brought for a partition.
+/// One partition's data from a fetch response.
 struct Data {
-    /// Index of the partition.
+    /// Index of the partition's cursor.
     reading: usize,
     message: v1::PartitionData,
     next_offset: u64,
     high_watermark: u64,
 }
 
-/// Begins to read partitions that were added to a topic, from their earliest record.
+/// Creates cursors at the earliest offset for partitions that were added to a topic.
 async fn new_partitions(admin: &Admin, known: &mut Topic) -> Result<Vec<Reading>, Error> {
     let now = start::topic(admin, &known.name).await?;
     let starts = (known.partitions..now.partitions)
@@ -340,47 +377,51 @@ async fn new_partitions(admin: &Admin, known: &mut Topic) -> Result<Vec<Reading>
     Ok(readings)
 }
 
-/// Records of one partition, in order.
+/// Consecutive records of one partition, returned by [`Consumer::next_batch`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerBatch {
-    /// The topic as it was subscribed.
+    /// The topic name, as given in the subscription.
     pub topic: Arc<str>,
-    /// The partition.
+    /// The partition number.
     pub partition: u32,
-    /// At least one.
+    /// The records in offset order. Never empty.
     pub records: Vec<ConsumerRecord>,
-    /// Where the partition goes on.
+    /// The offset at which reading continues after this batch.
     pub next_offset: u64,
-    /// Everything below is committed; as of this answer.
+    /// The partition's high watermark at the time of the response. All records below it are
+    /// committed.
     pub high_watermark: u64,
 }
 
-/// Batches of one partition as stored.
+/// Undecoded batches of one partition, returned by [`Consumer::next_raw`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RawBatches {
-    /// The topic as it was subscribed.
+    /// The topic name, as given in the subscription.
     pub topic: Arc<str>,
-    /// The partition.
+    /// The partition number.
     pub partition: u32,
-    /// At least one, in order.
+    /// The batches in offset order. Never empty.
     pub batches: Vec<Batch>,
-    /// Where the partition goes on.
+    /// The offset at which reading continues after these batches.
     pub next_offset: u64,
-    /// Everything below is committed; as of this answer.
+    /// The partition's high watermark at the time of the response. All records below it are
+    /// committed.
     pub high_watermark: u64,
 }
 
-/// How far a partition was read.
+/// A consumer's progress in one partition, returned by [`Consumer::partitions`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionProgress {
-    /// The topic as it was subscribed.
+    /// The topic name, as given in the subscription.
     pub topic: Arc<str>,
-    /// The partition.
+    /// The partition number.
     pub partition: u32,
-    /// Next offset to be read.
+    /// The next offset to be read.
     pub position: u64,
-    /// The oldest offset that can be read, as last heard; `None` before anything was heard.
+    /// The oldest readable offset, as last reported by the broker. `None` before the first
+    /// response.
     pub log_start_offset: Option<u64>,
-    /// Everything below is committed, as last heard; `None` before anything was heard.
+    /// The high watermark, as last reported by the broker. All records below it are committed.
+    /// `None` before the first response.
     pub high_watermark: Option<u64>,
 }

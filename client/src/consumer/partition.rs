@@ -1,4 +1,4 @@
-//! One partition that is read: where it stands, and what of a message is new.
+//! The read state of one partition, and the decoding of its fetched batches.
 
 use std::sync::Arc;
 
@@ -11,57 +11,56 @@ use crate::error::Error;
 use crate::limits;
 use crate::record::ConsumerRecord;
 
-/// How far a partition was read. `position <= high_watermark` unless the broker lost records.
+/// The read state of one partition. `position <= high_watermark` unless the broker lost records.
 #[derive(Debug)]
 pub(crate) struct Reading {
-    /// As the application names it.
+    /// The topic name as given by the application.
     pub(super) topic: Arc<str>,
-    /// As the broker names it: `namespace/name`.
+    /// The broker's name for the topic: `namespace/name`.
     pub(super) full_name: Arc<str>,
-    /// The topic that was meant when its positions were looked up.
+    /// The topic's id at the time its positions were resolved.
     pub(super) topic_id: Arc<str>,
     pub(super) partition: u32,
-    /// Who sends it.
     pub(super) leader: Leader,
     /// Next offset to be read.
     pub(crate) position: u64,
-    /// It ends here, if at all.
+    /// The exclusive end offset, if any.
     pub(super) until: Option<u64>,
-    /// As last heard.
+    /// As last reported by the broker.
     pub(super) log_start_offset: Option<u64>,
-    /// As last heard.
+    /// As last reported by the broker.
     pub(super) high_watermark: Option<u64>,
-    /// Why it is not read any more, until the next seek.
+    /// The error that stopped this partition, until the next seek.
     pub(super) stopped: Option<Error>,
-    /// It could not be read, and is not asked for while the others are.
+    /// Temporarily excluded from the subscription after an error.
     pub(super) left_out: bool,
 }
 
-/// Records that cannot be read.
+/// A range of damaged records.
 pub(super) struct Damage {
     pub(super) start_offset: u64,
     /// Exclusive.
     pub(super) end_offset: u64,
-    /// The object of the tier that held them, if one did.
+    /// The tier object that held the records, if any.
     pub(super) object: Option<String>,
 }
 
-/// Records of a message.
+/// The records decoded from a response.
 #[derive(Debug)]
 pub(crate) struct Opened {
     pub(crate) records: Vec<ConsumerRecord>,
-    /// Where the same message goes on, if not all of it was opened.
+    /// The offset at which to resume in the same response, if it was only partly decoded.
     pub(crate) next_offset: Option<u64>,
 }
 
-/// What may still be opened of a message.
+/// The remaining budget for decoding a response.
 struct Room {
     bytes: usize,
     records: usize,
 }
 
 impl Reading {
-    /// From `position` on, without end.
+    /// Creates a cursor at `position`, with no end offset.
     pub(crate) fn new(
         topic: Arc<str>,
         full_name: Arc<str>,
@@ -87,29 +86,29 @@ impl Reading {
         self.until.is_some_and(|until| self.position >= until)
     }
 
-    /// Whether there should be more of it.
+    /// Whether the partition is neither stopped nor at its end.
     pub(super) fn is_wanted(&self) -> bool {
         self.stopped.is_none() && !self.is_at_end()
     }
 
-    /// Whether the stream should bring it.
+    /// Whether the partition belongs in the subscription.
     pub(super) fn is_asked_for(&self) -> bool {
         self.is_wanted() && !self.left_out
     }
 
-    /// Takes notice of the partition's bounds.
+    /// Records the log start offset and high watermark from a response.
     pub(crate) fn heard(&mut self, data: &v1::PartitionData) {
         self.log_start_offset = u64::try_from(data.log_start_offset).ok();
         self.high_watermark = u64::try_from(data.high_watermark).ok();
     }
 
-    /// Goes on behind what a message brought.
+    /// Advances the position, but never backwards or past the end offset.
     pub(crate) fn advance(&mut self, next_offset: u64) {
         let end = self.until.unwrap_or(u64::MAX);
         self.position = next_offset.min(end).max(self.position);
     }
 
-    /// The batches of a message that hold something new.
+    /// Returns the batches of a response that contain unread records.
     pub(super) fn new_batches(&self, bytes: Bytes) -> Result<Vec<Batch>, Error> {
         let mut left = bytes.len();
         let mut new = Vec::new();
@@ -128,8 +127,8 @@ impl Reading {
         Ok(new)
     }
 
-    /// The records of a message from the position on, without control records, as many as
-    /// `decoded_bytes_max` and [`limits::DECODED_RECORDS_MAX`] allow.
+    /// Decodes the records from the position onwards, skipping control records, within the limits
+    /// of `decoded_bytes_max` and [`limits::DECODED_RECORDS_MAX`].
     pub(crate) fn new_records(
         &self,
         bytes: Bytes,
@@ -140,7 +139,7 @@ impl Reading {
             .iter()
             .map(|batch| batch.header().record_count as usize)
             .sum();
-        // A count is checked against the batch's size only when it is opened.
+        // Cap the allocation: a record count is not validated until its batch is decoded.
         let mut records = Vec::with_capacity(usize::min(count, 1 << 16));
         let mut room = Room {
             bytes: decoded_bytes_max,
@@ -159,7 +158,8 @@ impl Reading {
         })
     }
 
-    /// Adds the records of a batch while there is room. If something is left, says where to go on.
+    /// Decodes a batch's records within the budget. Returns the offset to resume at if any are
+    /// left.
     fn open(
         &self,
         batch: &Batch,
@@ -167,7 +167,8 @@ impl Reading {
         records: &mut Vec<ConsumerRecord>,
     ) -> Result<Option<u64>, Error> {
         let header = batch.header();
-        // What is not compressed is in the message already.
+        // Uncompressed records share the response's buffer, so they do not count against the
+        // budget.
         let is_compressed = header.compression() != Compression::None;
         let bytes_max = if is_compressed {
             room.bytes
@@ -175,7 +176,8 @@ impl Reading {
             usize::MAX
         };
         let opened = match batch.iter_records(bytes_max) {
-            // What comes before is given first. The next call begins here, with all of the room.
+            // Return the earlier records first. The next call starts at this batch with the full
+            // budget.
             Err(_) if !records.is_empty() => return Ok(Some(header.base_offset.get())),
             Err(RecordError::DecodedTooLarge { max }) => {
                 return Err(Error::DecodedTooLarge {
@@ -214,7 +216,6 @@ impl Reading {
         Ok(None)
     }
 
-    /// The error that says where it is damaged.
     fn unreadable(&self, cause: impl ToString) -> Error {
         Error::Unreadable {
             topic: self.topic.to_string(),
@@ -224,7 +225,6 @@ impl Reading {
         }
     }
 
-    /// The error that says where it can be read.
     pub(super) fn out_of_range(&self, log_start_offset: u64, high_watermark: u64) -> Error {
         Error::OffsetOutOfRange {
             topic: self.topic.to_string(),
@@ -235,7 +235,6 @@ impl Reading {
         }
     }
 
-    /// The error that names the damaged range.
     pub(super) fn data_loss(&self, damage: Damage) -> Error {
         Error::DataLoss {
             topic: self.topic.to_string(),
@@ -313,7 +312,7 @@ mod tests {
             builder.push(&record).expect("it can be encoded");
         }
         let bytes = builder.build().expect("it is not empty").bytes().clone();
-        // A single record is given whole.
+        // A single record is returned even if it exceeds the limit.
         for (position, next_offset) in [(0, Some(1)), (1, None)] {
             let opened = reading(position, None).new_records(bytes.clone(), 0);
             let opened = opened.expect("all is well-formed");
@@ -325,7 +324,7 @@ mod tests {
     fn a_cut_batch_is_an_error_and_not_a_gap() {
         let whole = batch(0, 3);
         let cut = whole.slice(..whole.len() - 1);
-        let error = reading(0, None).new_records(cut, 0).expect_err("it is cut");
+        let error = reading(0, None).new_records(cut, 0).expect_err("the batch is truncated");
         assert!(matches!(error, Error::Unreadable { .. }), "{error:?}");
     }
 

@@ -1,5 +1,6 @@
-//! From topics and positions to partitions and offsets. The client keeps offsets from the first
-//! moment on, so that a connection which breaks before the first record goes on at the same place.
+//! Resolves topics and start positions to partitions and offsets. The client tracks concrete
+//! offsets from the start, so that a connection that breaks before the first record resumes at the
+//! same position.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,18 +15,18 @@ use crate::types::PartitionOffset;
 /// Name and partitions of a topic.
 #[derive(Clone, Debug)]
 pub(super) struct Topic {
-    /// As the application names it.
+    /// The topic name as given by the application.
     pub(super) name: Arc<str>,
-    /// As the broker names it: `namespace/name`.
+    /// The broker's name for the topic: `namespace/name`.
     pub(super) full_name: Arc<str>,
-    /// Another one of the same name has another.
+    /// Distinguishes a recreated topic of the same name.
     pub(super) id: Arc<str>,
     pub(super) partitions: u32,
-    /// By partition, as of the look-up.
+    /// Indexed by partition, as of the lookup.
     leaders: Vec<Leader>,
 }
 
-/// Looks a topic up.
+/// Looks up a topic's partitions and leaders.
 pub(super) async fn topic(admin: &Admin, name: &str) -> Result<Topic, Error> {
     let metadata = admin.metadata(&[name]).await?;
     let Some(found) = metadata.topics.first() else {
@@ -42,8 +43,8 @@ pub(super) async fn topic(admin: &Admin, name: &str) -> Result<Topic, Error> {
     })
 }
 
-/// Begins to read partitions of a topic, each at its position, until the present high watermark
-/// if asked to.
+/// Creates cursors for a topic's partitions at their start positions. With `until_latest`, each
+/// ends at the current high watermark.
 pub(super) async fn readings(
     admin: &Admin,
     topic: &Topic,
@@ -106,8 +107,8 @@ pub(super) async fn bounds(admin: &Admin, readings: &[Reading]) -> Result<Vec<(u
     Ok(log_starts.into_iter().zip(high_watermarks).collect())
 }
 
-/// Turns positions into offsets. One that is an offset already is not checked: it may become
-/// readable, and reading says if not.
+/// Resolves positions to offsets. An explicit offset is not validated: it may become readable, and
+/// the fetch reports it otherwise.
 async fn offsets(
     admin: &Admin,
     topic: &str,
@@ -140,6 +141,6 @@ fn offset(answer: PartitionOffset) -> Result<u64, Error> {
     match answer.error {
         Some(error) => Err(error.into()),
         None => u64::try_from(answer.offset)
-            .map_err(|_| Error::protocol("ListOffsets has answered with a negative offset")),
+            .map_err(|_| Error::protocol("ListOffsets returned a negative offset")),
     }
 }

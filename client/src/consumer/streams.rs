@@ -1,4 +1,4 @@
-//! The streams behind a consumer: one from each broker that leads some of its partitions.
+//! A consumer's streams: one from each broker that leads some of its partitions.
 
 use std::collections::BTreeSet;
 
@@ -10,15 +10,15 @@ use super::subscription::{Event, Settings, Subscription};
 use crate::brokers::Leader;
 use crate::error::Error;
 
-/// Streams that are opened when needed.
+/// One stream per leader, opened on demand.
 #[derive(Debug)]
 pub(super) struct Streams {
     settings: Settings,
-    /// The one that was heard last stands at the end, so that each has its turn.
+    /// Polled round-robin: the stream that yielded last is at the end.
     streams: Vec<Subscription>,
-    /// There is a stream for each leader, and none for anybody else.
+    /// Whether `streams` matches the current set of leaders.
     is_planned: bool,
-    /// A message that was opened in part.
+    /// A response that was only partly decoded.
     again: Option<v1::PartitionData>,
 }
 
@@ -32,14 +32,14 @@ impl Streams {
         }
     }
 
-    /// Ends the streams: the next ones are opened at once, where the partitions stand then.
+    /// Closes all streams. They reopen immediately at the current positions.
     pub(super) fn restart(&mut self) {
         self.streams.iter_mut().for_each(Subscription::restart);
         self.again = None;
         self.is_planned = false;
     }
 
-    /// Lets a leader send one more partition.
+    /// Restarts one leader's stream, so that it picks up another partition.
     pub(super) fn restart_from(&mut self, leader: &Leader) {
         let streams = self.streams.iter_mut();
         streams
@@ -48,12 +48,12 @@ impl Streams {
         self.is_planned = false;
     }
 
-    /// Brings a message once more, before anything else.
+    /// Queues a response to be returned again before any other event.
     pub(super) fn bring_again(&mut self, data: v1::PartitionData) {
         self.again = Some(data);
     }
 
-    /// Ends the stream that was heard last after a failure: the next one is opened after a pause.
+    /// Closes the stream that yielded last, after a failure. It reopens after a backoff.
     pub(super) fn end(&mut self, error: &Error) {
         self.is_planned = false;
         if let Some(last) = self.streams.last_mut() {
@@ -61,17 +61,16 @@ impl Streams {
         }
     }
 
-    /// Opens the next stream without a pause, since it does not ask for what has failed.
+    /// Reopens the streams without backoff, because they no longer include the failed partition.
     pub(super) fn skip_pause(&mut self) {
         self.streams.iter_mut().for_each(Subscription::skip_pause);
     }
 
-    /// The next event; `None` when a stream has ended and has to be opened again. May be dropped
-    /// without losing any.
+    /// Returns the next event, or `None` if a stream has ended and must be reopened. Cancel-safe.
     ///
     /// # Errors
     ///
-    /// Why a stream has ended. Another one is opened with the next call.
+    /// Returns the error that ended a stream. The next call reopens it.
     pub(super) async fn next(&mut self, readings: &[Reading]) -> Result<Option<Event>, Error> {
         if let Some(data) = self.again.take() {
             return Ok(Some(Event::Data(Box::new(data))));

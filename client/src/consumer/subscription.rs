@@ -1,4 +1,5 @@
-//! A stream behind a consumer: opened where the partitions stand, and again when it ends.
+//! One subscription stream of a consumer. It opens at the current positions and reopens when it
+//! ends.
 
 use std::time::Duration;
 
@@ -18,30 +19,30 @@ use crate::transport::Transport;
 use crate::types::Metadata;
 use crate::wire::{partition_number, wire_offset};
 
-/// The call behind it.
+/// Path of the gRPC method.
 const SUBSCRIBE: &str = "/headwater.v1.ConsumerService/Subscribe";
 
-/// How often the broker is to say that it is there, at least.
+/// Maximum interval between the broker's heartbeats.
 const HEARTBEAT_MAX: Duration = Duration::from_secs(5);
 
-/// The same among several brokers, where silence makes the consumer look for a new leader.
+/// Maximum heartbeat interval with several brokers, where silence triggers a leader lookup.
 const HEARTBEAT_IN_CLUSTER_MAX: Duration = Duration::from_secs(1);
 
-/// Heartbeats that may be missed before nobody is thought to be there.
+/// Number of missed heartbeats after which the broker is presumed dead.
 const HEARTBEATS_MISSED: u32 = 3;
 
-/// What a subscription brings.
+/// An event from a subscription.
 #[derive(Debug)]
 pub(super) enum Event {
     /// Records of one partition, or its error.
     Data(Box<v1::PartitionData>),
-    /// A sign of life, with every partition's place.
+    /// A heartbeat with every partition's offsets.
     Heartbeat(Vec<v1::PartitionData>),
-    /// Who leads what now, as asked after a failure.
+    /// New leaders, looked up after a failure.
     Leaders(Box<Metadata>),
 }
 
-/// What all streams of a consumer have in common.
+/// Settings shared by all streams of a consumer.
 #[derive(Clone, Debug)]
 pub(super) struct Settings {
     pub(super) brokers: Brokers,
@@ -52,34 +53,36 @@ pub(super) struct Settings {
     pub(super) until_latest: bool,
 }
 
-/// A stream from one broker that is opened when needed.
+/// A stream from one broker, opened on demand.
 #[derive(Debug)]
 pub(super) struct Subscription {
     settings: Settings,
     leader: Leader,
     stream: Option<(Transport, Answers)>,
-    /// The next stream on its way. A task, for each call of an impatient caller may end before it is there.
+    /// The stream being opened. It is a task so that it survives the cancellation of the caller's
+    /// future.
     opening: Option<Task<Result<Opened, Error>>>,
     backoff: Backoff,
-    /// When the next stream may be opened: a time, for a caller that drops its calls waits for it over many of them.
+    /// The earliest time to open the next stream. It is a deadline so that the backoff survives
+    /// cancellation.
     open_at: Instant,
-    /// When the silence has lasted too long, if others bring data meanwhile.
+    /// The deadline for the next message, which also applies while other streams deliver data.
     silent_at: Instant,
-    /// When to ask who leads, if the stream stays silent.
+    /// The time to look up the leaders if the stream stays silent.
     doubt_at: Instant,
-    /// That question. A task for the same reason as `opening`.
+    /// The pending leader lookup. A task for the same reason as `opening`.
     doubt: Option<Task<Result<Option<Metadata>, Error>>>,
-    /// The broker could not be reached, or leads no more: others have to be asked who does.
+    /// The broker is unreachable or no longer the leader, so the leaders must be looked up.
     is_lost: bool,
 }
 
 type Answers = Receiving<v1::SubscribeResponse>;
 
-/// What came of opening a stream.
+/// The result of opening a stream.
 #[derive(Debug)]
 enum Opened {
     Stream(Transport, Answers),
-    /// Not opened: there are other leaders now.
+    /// No stream was opened, because the leaders have changed.
     Leaders(Metadata),
 }
 
@@ -104,13 +107,13 @@ impl Subscription {
         &self.leader
     }
 
-    /// Ends the stream: the next one is opened at once, where the partitions stand then.
+    /// Closes the stream. It reopens immediately at the current positions.
     pub(super) fn restart(&mut self) {
         self.stream = None;
         self.opening = None;
     }
 
-    /// Ends the stream, maybe after a failure: the next one is opened after a pause.
+    /// Closes the stream, possibly after a failure. It reopens after a backoff.
     pub(super) fn end(&mut self, error: Option<&Error>) {
         self.stream = None;
         let mut pause = self.backoff.next_pause();
@@ -127,17 +130,16 @@ impl Subscription {
         self.open_at = Instant::now() + pause;
     }
 
-    /// Opens the next stream without a pause, since it does not ask for what has failed.
+    /// Reopens the stream without backoff, because it no longer includes the failed partition.
     pub(super) fn skip_pause(&mut self) {
         self.open_at = Instant::now();
     }
 
-    /// The next event; `None` when the stream has ended and has to be opened again. May be dropped
-    /// without losing any.
+    /// Returns the next event, or `None` if the stream has ended and must be reopened. Cancel-safe.
     ///
     /// # Errors
     ///
-    /// Why the stream has ended. Another one is opened with the next call.
+    /// Returns the error that ended the stream. The next call reopens it.
     pub(super) async fn next(&mut self, readings: &[Reading]) -> Result<Option<Event>, Error> {
         let event = self.try_next(readings).await;
         if let Err(error) = &event {
@@ -187,7 +189,8 @@ impl Subscription {
             }
         };
         match message.as_ref().and_then(|it| it.message.as_ref()) {
-            // No proof that this broker still leads, so the search for another leader stays due.
+            // This heartbeat does not prove that the broker still leads, so keep the leader lookup
+            // due.
             Some(Message::Heartbeat(heartbeat)) if heartbeat.quorum_lost => {
                 self.silent_at = Instant::now() + self.settings.request_timeout;
                 self.doubt_at = Instant::now();
@@ -203,7 +206,7 @@ impl Subscription {
             Some(Message::Data(data)) => Ok(Some(Event::Data(Box::new(data)))),
             Some(Message::Heartbeat(heartbeat)) => Ok(Some(Event::Heartbeat(heartbeat.partitions))),
             Some(Message::Draining(draining)) => {
-                tracing::info!("the broker is about to stop; connecting again");
+                tracing::info!("the broker is shutting down; reconnecting");
                 self.stream = None;
                 let pause_ms = u64::try_from(draining.reconnect_after_ms).unwrap_or(0);
                 self.open_at = Instant::now() + Duration::from_millis(pause_ms);
@@ -213,7 +216,7 @@ impl Subscription {
         }
     }
 
-    /// The broker has given a sign of life. Heartbeats come sooner than either deadline.
+    /// Resets both deadlines after any message. Heartbeats arrive sooner than either.
     fn heard(&mut self) {
         let now = Instant::now();
         self.silent_at = now + self.settings.request_timeout;
@@ -242,7 +245,8 @@ impl Subscription {
         opened.unwrap_or(Err(Error::Closed))
     }
 
-    /// Asks who leads the partitions of a request, and tells it if somebody else leads any of them.
+    /// Looks up the leaders of a request's partitions. Returns the metadata if any has a different
+    /// leader.
     fn search(
         &self,
         request: &v1::SubscribeRequest,
@@ -308,7 +312,7 @@ async fn subscribe(
     let transport = brokers.reach(leader).await;
     let request = futures::stream::iter([request]);
     let opening = transport.opening(transport.stream(SUBSCRIBE, request));
-    // A leader that has gone without a word is not waited for longer than it takes to replace it.
+    // Wait for an unresponsive leader no longer than a failover takes.
     let answers = match leader {
         None if !brokers.are_several() => opening.await?,
         _ => match timeout(limits::LEADER_SILENCE, opening).await {

@@ -1,4 +1,4 @@
-//! How a member joins its group.
+//! Builder and options of a [`GroupConsumer`].
 
 use std::time::Duration;
 
@@ -12,8 +12,10 @@ use crate::error::Error;
 use crate::limits;
 use crate::record::Position;
 
-/// Says what a [`GroupConsumer`] reads. At least one of [`topic`](GroupBuilder::topic) and
-/// [`pattern`](GroupBuilder::pattern) must be called.
+/// A builder for a [`GroupConsumer`], created by [`Client::group`].
+///
+/// Call at least one of [`topic`](GroupBuilder::topic) and [`pattern`](GroupBuilder::pattern)
+/// before [`build`](GroupBuilder::build).
 #[derive(Clone, Debug)]
 pub struct GroupBuilder {
     client: Client,
@@ -45,80 +47,102 @@ impl GroupBuilder {
         }
     }
 
-    /// Reads a topic, by `name` or `namespace/name`. It need not exist yet.
+    /// Subscribes to a topic, given as `name` or `namespace/name`. The topic does not have to exist
+    /// yet.
     pub fn topic(mut self, topic: impl Into<String>) -> GroupBuilder {
         self.open.topics.push(topic.into());
         self
     }
 
-    /// Reads all topics of a namespace whose whole name matches a regular expression, also those that come later.
+    /// Subscribes to all topics of a namespace whose entire name matches a regular expression,
+    /// including topics created later.
     pub fn pattern(mut self, pattern: impl Into<String>) -> GroupBuilder {
         self.open.pattern = pattern.into();
         self
     }
 
-    /// Where to begin partitions in which the group has no offset. Default: behind the newest record.
+    /// Sets the start position for partitions without a committed offset.
+    ///
+    /// Default: [`Position::Latest`].
     pub fn start(mut self, start: Position) -> GroupBuilder {
         self.open.start = Some(start.into());
         self
     }
 
-    /// A static name: a consumer that is started again with it takes over the partitions of the one before at once. Give
-    /// each running consumer one of its own.
+    /// Enables static membership. A consumer that restarts with the same id immediately takes over
+    /// its predecessor's partitions.
+    ///
+    /// Each running consumer needs a unique id.
     pub fn instance_id(mut self, id: impl Into<String>) -> GroupBuilder {
         self.open.instance_id = id.into();
         self
     }
 
-    /// How long the broker may hear nothing of this member before others get its partitions. Default: 10 s.
+    /// Sets how long the broker waits without a heartbeat before it reassigns this member's
+    /// partitions.
+    ///
+    /// Default: 10 s.
     pub fn session_timeout(mut self, timeout: Duration) -> GroupBuilder {
         self.open.session_timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
         self
     }
 
-    /// How long this member may take to give up a partition: at least as long as it processes a batch. Default: 60 s.
+    /// Sets how long this member may take to release a revoked partition. It should be at least the
+    /// time needed to process a batch.
+    ///
+    /// Default: 60 s.
     pub fn rebalance_timeout(mut self, timeout: Duration) -> GroupBuilder {
         self.open.rebalance_timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
         self
     }
 
-    /// How often what was processed is committed; `None`: only by [`GroupConsumer::commit`]. Default: 5 s.
+    /// Sets the interval at which processed offsets are committed. With `None`, only
+    /// [`GroupConsumer::commit`] commits them.
+    ///
+    /// Default: 5 s.
     pub fn auto_commit(mut self, interval: Option<Duration>) -> GroupBuilder {
         self.limits.auto_commit = interval;
         self
     }
 
-    /// The member leaves its group when the application has not asked for more for so long, and joins it again when it
-    /// does. Default: 5 min.
+    /// Sets the maximum time between calls for more records, like Kafka's `max.poll.interval.ms`.
+    /// If it is exceeded, the member leaves the group and rejoins on the next call.
+    ///
+    /// Default: 5 min.
     pub fn processing_max(mut self, time: Duration) -> GroupBuilder {
         self.limits.processing_max = time;
         self
     }
 
-    /// Bound of bytes that are received and not yet taken. Default: 8 MiB; a larger batch comes alone.
+    /// Sets the maximum number of bytes buffered but not yet consumed. A larger batch is still
+    /// delivered, on its own.
+    ///
+    /// Default: 8 MiB.
     pub fn buffer_bytes_max(mut self, bytes: u32) -> GroupBuilder {
         self.open.credit_bytes = i64::from(bytes.max(1));
         self
     }
 
-    /// Bound of what one call decompresses, in bytes. Default: 64 MiB, the size of the largest batch that a broker stores.
+    /// Sets the maximum number of bytes that one call decompresses.
+    ///
+    /// Default: 64 MiB, the size of the largest batch that a broker stores.
     pub fn decoded_bytes_max(mut self, bytes: usize) -> GroupBuilder {
         self.limits.decoded_bytes_max = bytes;
         self
     }
 
-    /// Joins the group, over the client's connections.
+    /// Joins the group, using the client's connections.
     ///
     /// # Errors
     ///
-    /// If the broker refuses, or cannot be reached.
+    /// Fails if the broker rejects the member or is unreachable.
     pub async fn build(self) -> Result<GroupConsumer, Error> {
         let member = Member::new(self.open, self.limits);
         let decoded_bytes_max = self.limits.decoded_bytes_max;
         let shared = Shared::start(member, self.client.clone(), decoded_bytes_max);
         let consumer = GroupConsumer { shared };
         let admin = self.client.admin();
-        // Any of the brokers will know who coordinates the group, should this one go.
+        // Discover the other brokers, so that the coordinator can be found again if this one fails.
         let (joined, _cluster, _brokers) = tokio::join!(
             consumer.shared.wait(|member| member.joined()),
             admin.cluster(),

@@ -1,5 +1,5 @@
-//! What a member knows of partitions that its coordinator does not lead. Their records do not come with the member's
-//! stream: they are read from the leaders, see [`reader`](super::reader).
+//! A member's state for partitions that its coordinator does not lead. Their records do not arrive
+//! on the member's stream, but are fetched from the leaders by the [`reader`](super::reader).
 
 use super::member::{Member, Waiting};
 use super::partition::{Elsewhere, Held};
@@ -9,7 +9,7 @@ use crate::consumer::ConsumerBatch;
 use crate::record::Position;
 
 impl Member {
-    /// Reads a partition from its leader from here on.
+    /// Starts fetching a partition from its leader at `position`.
     pub(super) fn read_elsewhere(&mut self, partition: &GroupPartition, position: Position) {
         let Some(held) = self.partitions.get_mut(partition) else {
             return;
@@ -27,7 +27,7 @@ impl Member {
         });
     }
 
-    /// Reads a partition no more, until it is told to.
+    /// Stops fetching a remote partition until it is started again.
     fn rest_elsewhere(&mut self, partition: &GroupPartition) {
         let held = self.partitions.get_mut(partition);
         let elsewhere = held.and_then(|held| held.elsewhere.as_mut());
@@ -36,7 +36,7 @@ impl Member {
         }
     }
 
-    /// Lets go what is revoked or paused, and takes up again what is neither.
+    /// Stops remote partitions that are revoked or paused, and restarts those that are neither.
     pub(super) fn follow_elsewhere(&mut self) {
         let is_elsewhere = |(_, held): &(&GroupPartition, &Held)| held.elsewhere.is_some();
         let held = self.partitions.iter().filter(is_elsewhere);
@@ -58,18 +58,18 @@ impl Member {
         }
     }
 
-    /// What the reader is to do.
+    /// Takes the pending commands for the reader.
     pub(super) fn orders(&mut self) -> Vec<Order> {
         std::mem::take(&mut self.orders)
     }
 
-    /// Whether the application waits for what the reader has.
+    /// Whether the member can accept a batch from the reader. It buffers at most one.
     pub(super) fn has_room(&self) -> bool {
         let is_batch = |waiting: &Waiting| matches!(waiting, Waiting::Batch(_));
         !self.waiting.iter().any(is_batch)
     }
 
-    /// Takes what the reader brings.
+    /// Handles a result from the reader.
     pub(super) fn arrive(&mut self, arrival: Arrival) {
         let Arrival {
             number,
@@ -92,7 +92,8 @@ impl Member {
                 held.processed = offset;
                 held.is_stopped = false;
                 if elsewhere.start.take().is_some() {
-                    // Whoever takes over before the next commit would else begin at another place.
+                    // Commit the start offset. Otherwise a member that takes over before the next
+                    // commit would resolve a different one.
                     self.begun.insert(partition, offset);
                 }
             }
@@ -105,7 +106,7 @@ impl Member {
         }
     }
 
-    /// Hands out a batch that was read elsewhere, unless the partition has gone.
+    /// Delivers a remotely fetched batch, unless the partition is no longer assigned.
     pub(super) fn take_batch(&mut self, batch: ConsumerBatch) -> Option<GroupEvent> {
         let partition = GroupPartition {
             topic: batch.topic.clone(),

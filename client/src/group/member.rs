@@ -1,12 +1,12 @@
-//! What a member knows and does next. Takes time as an argument and sends nothing itself: its task does, see
-//! [`task`](super::task).
+//! The state machine of a group member. It takes time as an argument and does no I/O; its
+//! [`task`](super::task) does.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use headwater_proto::v1;
-use headwater_proto::v1::consume_request::Message as Say;
-use headwater_proto::v1::consume_response::Message as Hear;
+use headwater_proto::v1::consume_request::Message as RequestMessage;
+use headwater_proto::v1::consume_response::Message as ResponseMessage;
 use tokio::time::Instant;
 
 use super::partition::{Elsewhere, Held};
@@ -17,49 +17,49 @@ use crate::error::Error;
 use crate::record::Position;
 use crate::wire::{partition_number, wire_offset};
 
-/// How soon a commit is tried again.
+/// Backoff before a failed commit is retried.
 const COMMIT_PAUSE: Duration = Duration::from_millis(100);
 
-/// How a member behaves.
+/// Client-side settings of a member.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
-    /// How often what was processed is committed, if by itself.
+    /// The auto-commit interval, or `None` if disabled.
     pub(super) auto_commit: Option<Duration>,
     pub(super) processing_max: Duration,
     pub(super) decoded_bytes_max: usize,
 }
 
-/// What waits for the application.
+/// An item queued for the application.
 #[derive(Debug)]
 pub(super) enum Waiting {
     Event(GroupEvent),
     Data(GroupPartition, v1::PartitionData),
-    /// Read from another leader.
+    /// Fetched from a remote leader.
     Batch(ConsumerBatch),
     Failed(Error),
 }
 
-/// What the application has taken and not finished.
+/// The item that the application is currently processing.
 #[derive(Debug)]
 enum InHand {
     Batch(GroupPartition, u64),
     Revoked,
 }
 
-/// How far the membership is.
+/// The membership state.
 #[derive(Clone, Debug)]
 enum Standing {
-    /// On the way into the group, for the first time.
+    /// Joining the group for the first time.
     New,
-    /// On the way back into it.
+    /// Rejoining the group.
     Joining,
     /// In the group.
     Member,
-    /// On the way out of it.
+    /// Leaving the group.
     Leaving,
-    /// Out of it, since the application takes nothing; it comes back with the next call.
+    /// Left the group because the application stopped polling. Rejoins on the next call.
     Resting,
-    /// Out of it for good, maybe since the broker wants it so.
+    /// Left the group permanently, with the error if the broker rejected the member.
     Ended(Option<Error>),
 }
 
@@ -72,37 +72,38 @@ pub(super) struct Member {
     pub(super) partitions: BTreeMap<GroupPartition, Held>,
     pub(super) waiting: VecDeque<Waiting>,
     in_hand: Option<InHand>,
-    /// Since when the application has not asked for anything.
+    /// The time the application received its current item, if it has not polled since.
     busy_since: Option<Instant>,
-    /// The latest assignment, and the latest that the broker knows to be followed.
+    /// The epoch of the latest assignment received, and of the latest one acknowledged to the
+    /// broker.
     told: i64,
     confirmed: i64,
-    /// The application knows that partitions go, and has finished with them.
+    /// The application has seen the revocation and is done with those partitions.
     is_released: bool,
-    /// The present stream has brought its first assignment.
+    /// The current stream has delivered its first assignment.
     is_placed: bool,
-    /// The present stream ends soon.
+    /// A leave request was sent on the current stream.
     is_leave_said: bool,
     heartbeat_interval: Duration,
     heartbeat_at: Instant,
     commit_at: Option<Instant>,
-    /// After a failure, no commit comes earlier.
+    /// The earliest time for the next commit, after a failure.
     commit_after: Instant,
-    /// Offsets on their way.
+    /// The offsets of the commit in flight.
     committing: Option<BTreeMap<GroupPartition, u64>>,
     commit_wanted: bool,
     commit_error: Option<Error>,
-    /// Positions to be looked up, and what went wrong with them.
+    /// Seeks still to be sent, and the error of the last one.
     seeks: Vec<(GroupPartition, Position)>,
     pub(super) seek_error: Option<Error>,
     pub(super) paused: BTreeSet<GroupPartition>,
     pause_wanted: bool,
-    /// Bytes that the application has taken since the broker heard of it.
+    /// Bytes consumed since the last flow-control credit was sent.
     taken_bytes: i64,
-    /// For the reader of partitions that other brokers lead.
+    /// Commands for the reader of remote partitions.
     pub(super) orders: Vec<Order>,
     pub(super) last_order: u64,
-    /// Where the group begins in such partitions, to be committed.
+    /// Resolved start offsets of remote partitions, still to be committed.
     pub(super) begun: BTreeMap<GroupPartition, u64>,
 }
 
@@ -149,9 +150,9 @@ impl Member {
     }
 }
 
-/// What the application does.
+/// Calls from the application.
 impl Member {
-    /// Whether it is in the group yet.
+    /// Returns the result of joining, or `None` while it is pending.
     pub(super) fn joined(&mut self) -> Option<Result<(), Error>> {
         match &self.standing {
             Standing::New => None,
@@ -160,7 +161,7 @@ impl Member {
         }
     }
 
-    /// What was taken last is finished.
+    /// Marks the current item as processed.
     pub(super) fn processed(&mut self) {
         self.busy_since = None;
         if matches!(self.standing, Standing::Resting) {
@@ -177,7 +178,7 @@ impl Member {
         }
     }
 
-    /// What comes next.
+    /// Returns the next event for the application, if one is queued.
     pub(super) fn next(&mut self) -> Option<Result<GroupEvent, Error>> {
         if let Standing::Ended(error) = &self.standing {
             return Some(Err(error.clone().unwrap_or(Error::Closed)));
@@ -205,7 +206,8 @@ impl Member {
         Some(next)
     }
 
-    /// The records of a message, as many as may be opened at once; `None` if none of them is new.
+    /// Decodes a response's records, up to the decoding limit. Returns `None` if none of them is
+    /// new.
     fn open(
         &mut self,
         partition: GroupPartition,
@@ -219,7 +221,7 @@ impl Member {
         let opened = match opened {
             Ok(opened) => opened,
             Err(error) => {
-                // What comes behind it is not read either, so that nothing is skipped unseen.
+                // Stop the partition, so that no records are skipped silently.
                 held.is_stopped = true;
                 self.taken_bytes += data.batches.len() as i64;
                 self.drop_waiting(|waiting| *waiting == partition);
@@ -237,7 +239,7 @@ impl Member {
             None => self.taken_bytes += data.batches.len() as i64,
         }
         if opened.records.is_empty() {
-            // Nothing that anybody would process.
+            // There is nothing for the application to process.
             held.processed = position;
             return Ok(None);
         }
@@ -251,7 +253,7 @@ impl Member {
         }))
     }
 
-    /// Everything below an offset is processed, whatever was taken.
+    /// Marks everything below `next_offset` as processed, overriding the batch in progress.
     pub(super) fn mark(&mut self, partition: &GroupPartition, next_offset: u64) {
         if matches!(&self.in_hand, Some(InHand::Batch(taken, _)) if taken == partition) {
             self.in_hand = None;
@@ -266,7 +268,7 @@ impl Member {
         self.commit_error = None;
     }
 
-    /// Whether a commit is over.
+    /// Returns the result of the commit, or `None` while it is pending.
     pub(super) fn committed(&mut self) -> Option<Result<(), Error>> {
         if let Standing::Ended(error) = &self.standing {
             return Some(Err(error.clone().unwrap_or(Error::Closed)));
@@ -297,7 +299,7 @@ impl Member {
         }
     }
 
-    /// Whether a seek is over.
+    /// Returns the result of the seek, or `None` while it is pending.
     pub(super) fn sought(&mut self, partition: &GroupPartition) -> Option<Result<(), Error>> {
         if let Standing::Ended(error) = &self.standing {
             return Some(Err(error.clone().unwrap_or(Error::Closed)));
@@ -326,7 +328,7 @@ impl Member {
         }
     }
 
-    /// Whether it is out of the group.
+    /// Returns the result of leaving, or `None` while it is pending.
     pub(super) fn left(&mut self) -> Option<Result<(), Error>> {
         match &self.standing {
             Standing::Ended(error) => Some(error.clone().map_or(Ok(()), Err)),
@@ -338,7 +340,7 @@ impl Member {
         self.in_hand = Some(InHand::Batch(partition, next_offset));
     }
 
-    /// Forgets data that waits, and lets the broker send as much again.
+    /// Drops queued data of the matching partitions and returns its flow-control credit.
     pub(super) fn drop_waiting(&mut self, is_gone: impl Fn(&GroupPartition) -> bool) {
         let mut dropped_bytes = 0;
         self.waiting.retain(|waiting| match waiting {
@@ -356,29 +358,30 @@ impl Member {
     }
 }
 
-/// What the stream does.
+/// Calls from the stream task.
 impl Member {
-    /// Whether there should be a stream.
+    /// Whether a stream should be open.
     pub(super) fn wants_stream(&self) -> bool {
         !matches!(self.standing, Standing::Resting | Standing::Ended(_))
     }
 
-    /// Whether it is over for good.
+    /// Whether the member has ended permanently.
     pub(super) fn is_over(&self) -> bool {
         matches!(self.standing, Standing::Ended(_))
     }
 
-    /// Whether the application is done with it.
+    /// Whether the application has closed or dropped the consumer.
     pub(super) fn is_leaving(&self) -> bool {
         matches!(self.standing, Standing::Leaving)
     }
 
-    /// Whether it has never been in the group.
+    /// Whether the member has never joined.
     pub(super) fn is_new(&self) -> bool {
         matches!(self.standing, Standing::New)
     }
 
-    /// A stream begins: what to say first. What the last one brought and nobody took comes again.
+    /// Resets per-stream state and returns the first request of a new stream. Unconsumed data from
+    /// the previous stream is fetched again.
     pub(super) fn begin(&mut self) -> v1::ConsumeRequest {
         self.drop_waiting(|_| true);
         self.taken_bytes = 0;
@@ -386,7 +389,7 @@ impl Member {
         self.is_leave_said = false;
         self.commit_wanted |= self.committing.take().is_some();
         self.pause_wanted = !self.paused.is_empty();
-        // The next stream has a reader of its own.
+        // Each stream has its own reader.
         self.orders.clear();
         self.begun.clear();
         let is_placed = |(_, held): &(&GroupPartition, &Held)| {
@@ -398,7 +401,7 @@ impl Member {
             offset: wire_offset(held.reading.position),
             ..v1::GroupOffset::default()
         };
-        let message = Some(Say::Open(v1::ConsumeOpen {
+        let message = Some(RequestMessage::Open(v1::ConsumeOpen {
             epoch: self.confirmed,
             positions: self
                 .partitions
@@ -411,10 +414,10 @@ impl Member {
         v1::ConsumeRequest { message }
     }
 
-    /// Takes what the broker says.
-    pub(super) fn hear(&mut self, message: Hear, now: Instant) -> Result<(), Error> {
+    /// Handles a message from the broker.
+    pub(super) fn hear(&mut self, message: ResponseMessage, now: Instant) -> Result<(), Error> {
         match message {
-            Hear::Opened(opened) => {
+            ResponseMessage::Opened(opened) => {
                 self.open.member_id = opened.member_id;
                 let interval_ms = u64::try_from(opened.heartbeat_interval_ms).unwrap_or_default();
                 self.heartbeat_interval = Duration::from_millis(interval_ms.max(1));
@@ -423,10 +426,10 @@ impl Member {
                     self.standing = Standing::Member;
                 }
             }
-            Hear::Assignment(assignment) => self.assign(assignment),
-            Hear::Data(data) => self.take(data),
-            Hear::Committed(committed) => self.take_commit(committed, now),
-            Hear::Sought(sought) => {
+            ResponseMessage::Assignment(assignment) => self.assign(assignment),
+            ResponseMessage::Data(data) => self.take(data),
+            ResponseMessage::Committed(committed) => self.take_commit(committed, now),
+            ResponseMessage::Sought(sought) => {
                 let partition = named(&sought.topic, sought.partition);
                 let Some(held) = self.partitions.get_mut(&partition) else {
                     return Ok(());
@@ -441,7 +444,7 @@ impl Member {
                     }
                 }
             }
-            Hear::Heartbeat(_) | Hear::Draining(_) => {}
+            ResponseMessage::Heartbeat(_) | ResponseMessage::Draining(_) => {}
         }
         Ok(())
     }
@@ -455,7 +458,7 @@ impl Member {
             let partition = named(&read.topic, read.partition);
             let offset = u64::try_from(read.next_offset).unwrap_or_default();
             let known = self.partitions.get_mut(&partition);
-            // Of partitions that it has kept, the broker goes on where this member says.
+            // For retained partitions, the broker resumes at the position that this member sent.
             let is_kept = known.is_some_and(|held| {
                 held.is_revoked = false;
                 !is_first || held.reading.position == offset
@@ -557,7 +560,7 @@ impl Member {
         }
     }
 
-    /// What to tell the broker now.
+    /// Returns the requests to send now.
     pub(super) fn say(&mut self, now: Instant) -> Vec<v1::ConsumeRequest> {
         let mut said = Vec::new();
         if !self.is_placed || self.is_leave_said {
@@ -565,10 +568,10 @@ impl Member {
         }
         if self.taken_bytes > 0 {
             let bytes = std::mem::take(&mut self.taken_bytes);
-            said.push(Say::Credit(v1::ConsumeCredit { bytes }));
+            said.push(RequestMessage::Credit(v1::ConsumeCredit { bytes }));
         }
         for (partition, position) in self.seeks.drain(..) {
-            said.push(Say::Seek(v1::ConsumeSeek {
+            said.push(RequestMessage::Seek(v1::ConsumeSeek {
                 topic: partition.topic.to_string(),
                 partition: partition_number(partition.partition),
                 position: Some(position.into()),
@@ -584,7 +587,7 @@ impl Member {
                 partitions: vec![partition_number(partition.partition)],
             });
             let partitions = partitions.collect();
-            said.push(Say::Pause(v1::ConsumePause { partitions }));
+            said.push(RequestMessage::Pause(v1::ConsumePause { partitions }));
         }
         said.extend(self.commit(now));
         if self.is_done_with_revoked() {
@@ -605,10 +608,10 @@ impl Member {
         } else if now >= self.heartbeat_at {
             self.heartbeat_at = now + self.heartbeat_interval;
             let epoch = self.confirmed;
-            said.push(Say::Heartbeat(v1::ConsumeHeartbeat { epoch }));
+            said.push(RequestMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
         }
         if self.is_leave_said {
-            said.push(Say::Leave(v1::ConsumeLeave {}));
+            said.push(RequestMessage::Leave(v1::ConsumeLeave {}));
         }
         if !self.is_leave_said && self.confirmed == self.told && self.committing.is_none() {
             let begun = std::mem::take(&mut self.begun);
@@ -620,8 +623,8 @@ impl Member {
         said.into_iter().map(request).collect()
     }
 
-    /// A commit, if it is time for one.
-    fn commit(&mut self, now: Instant) -> Option<Say> {
+    /// Returns a commit request if one is due.
+    fn commit(&mut self, now: Instant) -> Option<RequestMessage> {
         if self.committing.is_some() || now < self.commit_after {
             return None;
         }
@@ -642,7 +645,7 @@ impl Member {
         self.commit_offsets(offsets)
     }
 
-    fn commit_offsets(&mut self, offsets: BTreeMap<GroupPartition, u64>) -> Option<Say> {
+    fn commit_offsets(&mut self, offsets: BTreeMap<GroupPartition, u64>) -> Option<RequestMessage> {
         if offsets.is_empty() {
             return None;
         }
@@ -657,16 +660,16 @@ impl Member {
             offsets: wire.collect(),
         };
         self.committing = Some(offsets);
-        Some(Say::Commit(commit))
+        Some(RequestMessage::Commit(commit))
     }
 
-    /// Whether others may read what an assignment took away.
+    /// Whether the revoked partitions can be released to other members.
     fn is_done_with_revoked(&self) -> bool {
         let is_revoked = self.partitions.values().any(|held| held.is_revoked);
         self.told > self.confirmed && (!is_revoked || self.is_released && self.committing.is_none())
     }
 
-    /// When to look again, if nothing happens.
+    /// The next time at which the member must be polled for requests, even without events.
     pub(super) fn next_look(&self) -> Instant {
         let busy = self
             .busy_since
@@ -683,7 +686,7 @@ impl Member {
             .unwrap_or(self.heartbeat_at)
     }
 
-    /// The broker does not know this member any more: others may read its partitions already.
+    /// Drops all partitions after losing the membership. Other members may already be reading them.
     pub(super) fn lose(&mut self, why: &str) {
         self.drop_waiting(|_| true);
         let lost: Vec<_> = std::mem::take(&mut self.partitions).into_keys().collect();
@@ -692,14 +695,14 @@ impl Member {
             tracing::warn!(
                 group = self.open.group,
                 why,
-                "others read this member's partitions now"
+                "this member's partitions were reassigned"
             );
             self.waiting
                 .push_back(Waiting::Event(GroupEvent::Lost(lost)));
         }
     }
 
-    /// It is over.
+    /// Ends the membership permanently.
     pub(super) fn end(&mut self, error: Option<Error>) {
         if !self.is_over() {
             self.standing = Standing::Ended(error);

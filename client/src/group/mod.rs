@@ -1,4 +1,4 @@
-//! Reading as a member of a group.
+//! The consumer for consumer groups.
 
 mod config;
 mod elsewhere;
@@ -18,49 +18,83 @@ use crate::consumer::ConsumerBatch;
 use crate::error::Error;
 use crate::record::{ConsumerRecord, Position};
 
-/// What is new for a member of a group.
+/// An event returned by [`GroupConsumer::next_event`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GroupEvent {
-    /// Records to be processed.
+    /// Records to process.
     Batch(ConsumerBatch),
-    /// The member reads these partitions from now on.
+    /// These partitions were assigned to this member.
     Assigned(Vec<GroupPartition>),
-    /// Somebody else reads these partitions soon: with the next call the member gives them up. Commit before that what is
-    /// to be committed.
+    /// These partitions are being reassigned. The member releases them on the next call, so commit
+    /// any outstanding offsets before then.
     Revoked(Vec<GroupPartition>),
-    /// Others read these partitions already, since the broker had not heard of this member in time.
+    /// These partitions were already reassigned, because the broker did not receive this member's
+    /// heartbeats in time.
     Lost(Vec<GroupPartition>),
 }
 
-/// A partition that a member reads.
+/// A topic and partition in a group member's assignment.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GroupPartition {
-    /// `namespace/name`.
+    /// The full topic name, `namespace/name`.
     pub topic: Arc<str>,
-    /// The partition.
+    /// The partition number.
     pub partition: u32,
 }
 
-/// Reads as a member of a group: the broker divides the partitions among all members. Made by
-/// [`Client::group`](crate::Client::group).
+/// A member of a consumer group. The broker distributes the subscribed partitions among the group's
+/// members.
 ///
-/// What a call returned counts as processed with the next call. By default that is committed every few seconds, when a
-/// partition goes to somebody else, and at the end; after a crash at most that much is read again.
+/// Created by [`Client::group`](crate::Client::group).
 ///
-/// Whoever drops a consumer leaves the group in the background. [`close`](GroupConsumer::close) waits for that.
+/// # Offset commits
+///
+/// A returned batch counts as processed when you request the next one. By default, processed
+/// offsets are committed every few seconds, when a partition is revoked, and when the consumer
+/// closes. After a crash, the records since the last commit are delivered again, so delivery is at
+/// least once.
+///
+/// Dropping the consumer leaves the group in the background. Use [`close`](GroupConsumer::close) to
+/// wait for that.
+///
+/// # Examples
+///
+/// ```no_run
+/// use headwater_client::Position;
+///
+/// # async fn example(client: headwater_client::Client) -> Result<(), headwater_client::Error> {
+/// let builder = client.group("billing").topic("orders").start(Position::Earliest);
+/// let mut consumer = builder.build().await?;
+/// let batch = consumer.next_batch().await?;
+/// for record in &batch.records {
+///     println!("{}/{}: {:?}", record.partition, record.offset, record.value);
+/// }
+/// consumer.close().await?; // commits the batch and leaves the group
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Debug)]
 pub struct GroupConsumer {
     shared: Arc<Shared>,
 }
 
 impl GroupConsumer {
-    /// The next records of one partition, never empty. May be dropped and called again without losing records.
+    /// Waits for the next records of one partition. The batch is never empty.
+    ///
+    /// Calling this marks the previous batch as processed.
+    ///
+    /// # Cancel safety
+    ///
+    /// This method is cancel safe. If it is dropped before it completes, no records are lost.
     ///
     /// # Errors
     ///
-    /// A partition that cannot be read is an error once; the others go on with the next call, and it goes on after a
-    /// [`seek`](GroupConsumer::seek). When the broker refuses the member, each call fails. What is transient is not an error:
-    /// the consumer connects again, and keeps its partitions if it is back within its session timeout.
+    /// If a partition cannot be read, the error is returned once and the next call continues with
+    /// the other partitions. The failed partition resumes after a [`seek`](GroupConsumer::seek). If
+    /// the broker rejects the member, every call fails.
+    ///
+    /// Transient failures are not returned. The consumer reconnects, and keeps its partitions if it
+    /// does so within the session timeout.
     pub async fn next_batch(&mut self) -> Result<ConsumerBatch, Error> {
         loop {
             if let GroupEvent::Batch(batch) = self.next_event().await? {
@@ -69,18 +103,20 @@ impl GroupConsumer {
         }
     }
 
-    /// As [`next_batch`](GroupConsumer::next_batch), but tells also which partitions come and go.
+    /// Like [`next_batch`](GroupConsumer::next_batch), but also reports changes to the assignment.
     ///
     /// # Errors
     ///
-    /// As [`next_batch`](GroupConsumer::next_batch).
+    /// The same as for [`next_batch`](GroupConsumer::next_batch).
     pub async fn next_event(&mut self) -> Result<GroupEvent, Error> {
         self.shared.change(|member| member.processed());
         self.shared.wait(|member| member.next()).await
     }
 
-    /// Counts a record, and all before it in its partition, as processed. What comes behind it in the same batch does not
-    /// count by itself then: mark it too.
+    /// Marks a record, and all earlier records of its partition, as processed.
+    ///
+    /// After this call, the later records of the same batch no longer count as processed
+    /// automatically. Mark them as you process them.
     pub fn mark(&mut self, record: &ConsumerRecord) {
         let partition = GroupPartition {
             topic: Arc::clone(&record.topic),
@@ -90,11 +126,13 @@ impl GroupConsumer {
             .change(|member| member.mark(&partition, record.offset + 1));
     }
 
-    /// Commits everything that was returned so far, the last batch included, and waits until that is stored.
+    /// Commits the offsets of all records returned so far, including the last batch, and waits
+    /// until they are stored.
     ///
     /// # Errors
     ///
-    /// If the broker refuses, as it does for partitions that somebody else has taken over.
+    /// Fails if the broker rejects the commit, for example because another member has taken over a
+    /// partition.
     pub async fn commit(&mut self) -> Result<(), Error> {
         self.shared.change(|member| {
             member.processed();
@@ -103,11 +141,12 @@ impl GroupConsumer {
         self.shared.wait(|member| member.committed()).await
     }
 
-    /// Goes on from another place in a partition that this member reads.
+    /// Moves one of this member's partitions to a new position.
     ///
     /// # Errors
     ///
-    /// If the member does not read the partition, or the position cannot be turned into an offset.
+    /// Fails if the partition is not assigned to this member, or if `position` cannot be resolved
+    /// to an offset.
     pub async fn seek(
         &mut self,
         topic: &str,
@@ -124,26 +163,34 @@ impl GroupConsumer {
         self.shared.wait(|member| member.sought(&partition)).await
     }
 
-    /// Lets these partitions rest, and all others go on. They stay with this member.
+    /// Pauses the given partitions and resumes all others. Paused partitions stay assigned to this
+    /// member.
+    ///
+    /// Pass an empty list to resume all partitions.
     pub fn pause(&mut self, partitions: Vec<GroupPartition>) {
         self.shared.change(|member| member.pause(partitions));
     }
 
-    /// The partitions that this member reads.
+    /// Returns the partitions that are assigned to this member.
     pub fn partitions(&self) -> Vec<GroupPartition> {
         self.shared.look(|member| member.reads())
     }
 
-    /// This member's id, as `headwater group describe` shows it.
+    /// Returns this member's id, as shown by `headwater group describe`.
     pub fn member_id(&self) -> String {
         self.shared.look(|member| member.id().to_owned())
     }
 
-    /// Commits what was processed, the last batch included, and leaves the group, so that others read on at once.
+    /// Commits the processed offsets, including the last batch, and leaves the group, so that other
+    /// members take over immediately.
+    ///
+    /// With [`auto_commit`](GroupBuilder::auto_commit) disabled, call
+    /// [`commit`](GroupConsumer::commit) first.
     ///
     /// # Errors
     ///
-    /// If the broker could not be told: others read on after this member's session timeout then.
+    /// Fails if the broker cannot be notified. Other members then take over after this member's
+    /// session timeout.
     pub async fn close(self) -> Result<(), Error> {
         self.shared.change(|member| {
             member.processed();

@@ -1,31 +1,31 @@
-//! A partition as its present reader has it.
+//! The state of a partition that is assigned to a member.
 
 use crate::consumer::Reading;
 use crate::record::Position;
 
-/// A partition that the member reads.
+/// An assigned partition.
 #[derive(Debug)]
 pub(super) struct Held {
-    /// Where the application goes on, and how messages are opened.
+    /// The application's read position, and the decoder of responses.
     pub(super) reading: Reading,
-    /// Everything below was processed.
+    /// All records below this offset were processed.
     pub(super) processed: u64,
-    /// What the group has as its place.
+    /// The group's committed offset.
     pub(super) committed: u64,
-    /// Somebody else reads it next.
+    /// The partition is being reassigned to another member.
     pub(super) is_revoked: bool,
-    /// What comes is of no use until the answer to a seek does.
+    /// Incoming data is discarded until a seek response arrives.
     pub(super) is_stopped: bool,
-    /// Another broker than the coordinator's leads it.
+    /// Set if the leader is not the coordinator's broker.
     pub(super) elsewhere: Option<Elsewhere>,
 }
 
-/// How a partition is read from its leader.
+/// The state of a partition that is fetched from a remote leader.
 #[derive(Debug)]
 pub(super) struct Elsewhere {
-    /// Number of the order by which it is read, if it is.
+    /// Id of the command under which it is being read, or `None` if it is not.
     pub(super) order: Option<u64>,
-    /// Where to begin, until that is looked up: the group has no place in it yet.
+    /// The start position until it is resolved. Set if the group has no committed offset.
     pub(super) start: Option<Position>,
 }
 

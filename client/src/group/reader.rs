@@ -1,4 +1,4 @@
-//! Reads partitions of a member from the brokers that lead them.
+//! Fetches a member's remote partitions from their leaders.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,20 +13,20 @@ use crate::limits;
 use crate::record::Position;
 use crate::task::Task;
 
-/// What the reader is to do.
+/// A command for the reader.
 #[derive(Debug)]
 pub(super) enum Order {
-    /// Read a partition from here on. What comes of it has the order's number.
+    /// Starts reading a partition at a position. Its results carry the command's id.
     Read {
         number: u64,
         partition: GroupPartition,
         position: Position,
     },
-    /// Read it no more.
+    /// Stops reading a partition.
     Leave(GroupPartition),
 }
 
-/// What comes of an order.
+/// A result of a `Read` command.
 #[derive(Debug)]
 pub(super) struct Arrival {
     pub(super) number: u64,
@@ -36,13 +36,13 @@ pub(super) struct Arrival {
 
 #[derive(Debug)]
 pub(super) enum What {
-    /// The position was this offset.
+    /// The start position was resolved to this offset.
     Began(u64),
     Batch(ConsumerBatch),
     Failed(Error),
 }
 
-/// A reader, which ends when it is dropped. It is one batch ahead of the member.
+/// Handle of the reader task, which stops on drop. It prefetches one batch.
 #[derive(Debug)]
 pub(super) struct Reader {
     client: Client,
@@ -58,7 +58,7 @@ struct Running {
 }
 
 impl Reader {
-    /// It starts with the first order.
+    /// The task starts with the first command.
     pub(super) fn new(client: Client, decoded_bytes_max: usize) -> Reader {
         Reader {
             client,
@@ -76,7 +76,7 @@ impl Reader {
         }
         let running = self.running.as_ref().expect("it was started above");
         for order in orders {
-            // Its task ends with this.
+            // The send cannot fail: the task runs until this handle is dropped.
             drop(running.orders.send(order));
         }
         Ok(())
@@ -100,7 +100,7 @@ impl Reader {
         })
     }
 
-    /// What comes next; may be dropped without losing any.
+    /// Waits for the next result. Cancel-safe.
     pub(super) async fn next(&mut self) -> Arrival {
         let arrival = match &mut self.running {
             Some(running) => running.arrivals.recv().await,
@@ -115,9 +115,9 @@ impl Reader {
 
 struct Work {
     consumer: Consumer,
-    /// Orders that were not carried out yet.
+    /// Commands not yet executed.
     waiting: VecDeque<Order>,
-    /// Of the order by which each partition is read.
+    /// The id of the command under which each partition is read.
     numbers: BTreeMap<GroupPartition, u64>,
     arrived: mpsc::Sender<Arrival>,
 }
@@ -177,9 +177,9 @@ impl Work {
                 let offset = self.consumer.position(topic, *index).unwrap_or_default();
                 self.tell(partition, What::Began(offset)).await;
             }
-            // Its leader moves, or has just gone.
+            // The leader is changing or has just failed.
             Err(error) if error.is_transient() => {
-                tracing::debug!(%error, ?partition, "not read yet");
+                tracing::debug!(%error, ?partition, "cannot start reading the partition yet");
                 self.waiting.push_back(Order::Read {
                     number,
                     partition,
@@ -200,7 +200,7 @@ impl Work {
             high_watermark,
         } = &error
         {
-            // Retention was faster than the member.
+            // Retention deleted the records before the member read them.
             let partition = GroupPartition {
                 topic: topic.as_str().into(),
                 partition: *partition,
@@ -230,7 +230,7 @@ impl Work {
                 partition,
                 what,
             };
-            // The member has gone, and this ends soon.
+            // If the member is gone, this task is about to be dropped.
             drop(self.arrived.send(arrival).await);
         }
     }

@@ -1,11 +1,11 @@
-//! Carries what a member says and hears, for as long as it is one.
+//! The task that runs a group member's stream for as long as the membership lasts.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_proto::framing::Receiving;
 use headwater_proto::v1;
-use headwater_proto::v1::consume_response::Message as Hear;
+use headwater_proto::v1::consume_response::Message as ResponseMessage;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::{Instant, sleep, sleep_until};
@@ -19,24 +19,24 @@ use crate::client::Client;
 use crate::error::Error;
 use crate::transport::Transport;
 
-/// The call behind it.
+/// Path of the gRPC method.
 const CONSUME: &str = "/headwater.v1.ConsumerService/Consume";
 
-/// A member, between the application and its task.
+/// The member state shared by the application and the task.
 #[derive(Debug)]
 pub(super) struct Shared {
     member: Mutex<Member>,
-    /// The application has done something.
+    /// Wakes the task after the application has changed the state.
     acted: Notify,
-    /// Something has come for the application.
+    /// Wakes the application after the task has changed the state.
     heard: Notify,
 }
 
-/// Why a stream has ended.
+/// The reason a stream ended without an error.
 enum Ended {
-    /// For good, or until the application asks for more.
+    /// The member has left, permanently or until the application polls again.
     Left,
-    /// The broker stops.
+    /// The broker is shutting down. Reconnect after this delay.
     Draining(Duration),
 }
 
@@ -52,18 +52,18 @@ impl Shared {
         shared
     }
 
-    /// The application does something.
+    /// Mutates the member and wakes the task.
     pub(super) fn change(&self, change: impl FnOnce(&mut Member)) {
         change(&mut self.member.lock());
         self.acted.notify_one();
     }
 
-    /// The application looks at something.
+    /// Reads the member's state.
     pub(super) fn look<T>(&self, look: impl FnOnce(&Member) -> T) -> T {
         look(&self.member.lock())
     }
 
-    /// The application waits for something.
+    /// Waits until `poll` returns a result.
     pub(super) async fn wait<T>(
         &self,
         mut look: impl FnMut(&mut Member) -> Option<Result<T, Error>>,
@@ -125,7 +125,7 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
                     member.end(Some(error));
                     continue;
                 } else {
-                    tracing::info!(%error, "the stream of a group's member has ended; connecting again");
+                    tracing::info!(%error, "the group member's stream has ended; reconnecting");
                 }
                 backoff.next_pause()
             }
@@ -137,14 +137,14 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
     }
 }
 
-/// Waits until the application is done with the member.
+/// Waits until the application closes or drops the consumer.
 async fn left(shared: &Shared) {
     while !shared.look(|member| member.is_leaving()) {
         shared.acted.notified().await;
     }
 }
 
-/// One stream, from its opening to its end.
+/// Runs one stream from opening to end.
 async fn stream(
     shared: &Shared,
     transport: &Transport,
@@ -156,7 +156,7 @@ async fn stream(
     let requests = UnboundedReceiverStream::new(said);
     let opening = transport.opening(transport.stream(CONSUME, requests));
     let mut answers: Receiving<v1::ConsumeResponse> = opening.await?;
-    // The broker says something every few seconds: silence means that nobody is there.
+    // The broker sends a message every few seconds, so silence means that it is gone.
     let silence_max = transport.request_timeout();
     let mut silent_at = Instant::now() + silence_max;
     loop {
@@ -195,14 +195,14 @@ async fn stream(
         silent_at = Instant::now() + silence_max;
         backoff.reset();
         match message {
-            Some(Hear::Draining(draining)) => {
+            Some(ResponseMessage::Draining(draining)) => {
                 let pause_ms = u64::try_from(draining.reconnect_after_ms).unwrap_or_default();
                 return Ok(Ended::Draining(Duration::from_millis(pause_ms)));
             }
             Some(message) => shared.member.lock().hear(message, Instant::now())?,
             None => {
                 return Err(Error::protocol(
-                    "the stream of a member holds an empty message",
+                    "the group stream contains an empty message",
                 ));
             }
         }

@@ -1,11 +1,12 @@
-//! Members without a broker: what they say when they hear something.
+//! Tests of the member state machine without a broker: the requests it sends in response to each
+//! message.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use headwater_proto::v1;
-use headwater_proto::v1::consume_request::Message as Say;
-use headwater_proto::v1::consume_response::Message as Hear;
+use headwater_proto::v1::consume_request::Message as RequestMessage;
+use headwater_proto::v1::consume_response::Message as ResponseMessage;
 use headwater_record::{BatchBuilder, Compression, LeaderEpoch, Offset, Record};
 use tokio::time::Instant;
 
@@ -30,17 +31,17 @@ fn member() -> Member {
         heartbeat_interval_ms: 3_000,
         ..v1::ConsumeOpened::default()
     };
-    hear(&mut member, Hear::Opened(opened));
+    hear(&mut member, ResponseMessage::Opened(opened));
     member
 }
 
-fn hear(member: &mut Member, message: Hear) {
+fn hear(member: &mut Member, message: ResponseMessage) {
     member
         .hear(message, Instant::now())
         .expect("it makes sense");
 }
 
-fn assignment(epoch: i64, partitions: &[(i32, i64)]) -> Hear {
+fn assignment(epoch: i64, partitions: &[(i32, i64)]) -> ResponseMessage {
     let partitions = partitions
         .iter()
         .map(|(partition, next_offset)| v1::AssignedPartition {
@@ -49,13 +50,13 @@ fn assignment(epoch: i64, partitions: &[(i32, i64)]) -> Hear {
             next_offset: *next_offset,
             ..v1::AssignedPartition::default()
         });
-    Hear::Assignment(v1::ConsumeAssignment {
+    ResponseMessage::Assignment(v1::ConsumeAssignment {
         epoch,
         partitions: partitions.collect(),
     })
 }
 
-fn data(partition: i32, offset: u64) -> Hear {
+fn data(partition: i32, offset: u64) -> ResponseMessage {
     let mut builder = BatchBuilder::new(Compression::None);
     let value = Some(Bytes::from_static(b"x"));
     let record = Record {
@@ -65,7 +66,7 @@ fn data(partition: i32, offset: u64) -> Hear {
     builder.push(&record).expect("it is small");
     let batch = builder.build().expect("it is not empty");
     let batch = batch.stamped(Offset::new(offset), LeaderEpoch(0));
-    Hear::Data(v1::PartitionData {
+    ResponseMessage::Data(v1::PartitionData {
         topic: "shop/orders".to_owned(),
         partition,
         next_offset: offset as i64 + 1,
@@ -75,30 +76,30 @@ fn data(partition: i32, offset: u64) -> Hear {
     })
 }
 
-/// What it says, in short, but for credit.
+/// Summarizes the member's pending requests, except credit.
 fn say(member: &mut Member) -> Vec<String> {
     let said = member.say(Instant::now()).into_iter();
     let said = said.filter_map(|request| match request.message? {
-        Say::Heartbeat(heartbeat) => Some(format!("follows {}", heartbeat.epoch)),
-        Say::Commit(commit) => {
+        RequestMessage::Heartbeat(heartbeat) => Some(format!("follows {}", heartbeat.epoch)),
+        RequestMessage::Commit(commit) => {
             let offsets = commit.offsets.iter();
             let offsets = offsets.map(|offset| format!(" {}:{}", offset.partition, offset.offset));
             Some(format!("commits{}", offsets.collect::<String>()))
         }
-        Say::Leave(_) => Some("leaves".to_owned()),
-        Say::Credit(_) => None,
+        RequestMessage::Leave(_) => Some("leaves".to_owned()),
+        RequestMessage::Credit(_) => None,
         other => Some(format!("{other:?}")),
     });
     said.collect()
 }
 
-fn committed(partition: i32) -> Hear {
+fn committed(partition: i32) -> ResponseMessage {
     let offset = v1::CommittedOffset {
         topic: "shop/orders".to_owned(),
         partition,
         error: None,
     };
-    Hear::Committed(v1::ConsumeCommitted {
+    ResponseMessage::Committed(v1::ConsumeCommitted {
         request_seq: 0,
         offsets: vec![offset],
     })
@@ -137,7 +138,7 @@ async fn a_partition_is_given_up_once_its_records_are_processed_and_committed() 
     hear(&mut member, assignment(2, &[(1, 0)]));
     assert!(
         say(&mut member).is_empty(),
-        "the application is still at work"
+        "the application is still processing"
     );
     let revoked = next(&mut member);
     assert_eq!(revoked, Some(GroupEvent::Revoked(partitions(&[0]))));
@@ -148,7 +149,7 @@ async fn a_partition_is_given_up_once_its_records_are_processed_and_committed() 
     assert_eq!(
         next(&mut member),
         None,
-        "what it has not begun is for the next reader"
+        "undelivered records are left to the next owner"
     );
     assert_eq!(say(&mut member), ["commits 0:6"]);
     assert!(say(&mut member).is_empty());
@@ -166,7 +167,7 @@ async fn a_stream_that_breaks_goes_on_behind_what_the_application_has() {
     hear(&mut member, data(0, 6));
     next(&mut member);
     assert_eq!(offset(next(&mut member)), 5);
-    let Some(Say::Open(open)) = member.begin().message else {
+    let Some(RequestMessage::Open(open)) = member.begin().message else {
         panic!("a stream begins with something else");
     };
     assert_eq!(
@@ -180,7 +181,7 @@ async fn a_stream_that_breaks_goes_on_behind_what_the_application_has() {
     hear(&mut member, assignment(1, &[(0, 6)]));
     hear(&mut member, data(0, 6));
     assert_eq!(offset(next(&mut member)), 6);
-    // Somebody else had it meanwhile and is further.
+    // Another member owned the partition in the meantime and has advanced.
     member.begin();
     hear(&mut member, assignment(3, &[(0, 40)]));
     hear(&mut member, data(0, 40));
@@ -201,14 +202,15 @@ async fn a_member_leaves_if_the_application_takes_nothing_and_comes_back_with_it
     next(&mut member);
     let later = Instant::now() + 6 * MINUTE;
     let said = member.say(later);
-    assert!(matches!(said.last().unwrap().message, Some(Say::Leave(_))));
+    assert!(matches!(said.last().unwrap().message, Some(RequestMessage::Leave(_))));
     assert!(!member.wants_stream());
     assert_eq!(next(&mut member), Some(GroupEvent::Lost(partitions(&[0]))));
     assert!(member.wants_stream());
 }
 
-/// Another broker leads this partition; without an offset the group begins at the end.
-fn led_elsewhere(epoch: i64, partition: i32, next_offset: Option<i64>) -> Hear {
+/// An assignment of a partition with a remote leader. Without an offset, the group starts at the
+/// end.
+fn led_elsewhere(epoch: i64, partition: i32, next_offset: Option<i64>) -> ResponseMessage {
     let latest = v1::Position::from(Position::Latest);
     let partition = v1::AssignedPartition {
         topic: "shop/orders".to_owned(),
@@ -218,7 +220,7 @@ fn led_elsewhere(epoch: i64, partition: i32, next_offset: Option<i64>) -> Hear {
         start: next_offset.is_none().then_some(latest),
         ..v1::AssignedPartition::default()
     };
-    Hear::Assignment(v1::ConsumeAssignment {
+    ResponseMessage::Assignment(v1::ConsumeAssignment {
         epoch,
         partitions: vec![partition],
     })
@@ -244,7 +246,7 @@ fn batch(offset: u64) -> What {
     })
 }
 
-/// What the reader is told, in short.
+/// Summarizes the pending commands for the reader.
 fn orders(member: &mut Member) -> Vec<String> {
     let orders = member.orders().into_iter();
     let order = |order| match order {
@@ -269,15 +271,15 @@ async fn where_the_group_begins_at_another_leader_is_committed_at_once() {
     assert!(!member.has_room(), "one batch waits");
     next(&mut member);
     assert_eq!(offset(next(&mut member)), 40);
-    // The next stream goes on behind it.
-    let Some(Say::Open(open)) = member.begin().message else {
+    // The next stream resumes after that record.
+    let Some(RequestMessage::Open(open)) = member.begin().message else {
         panic!("a stream begins with something else");
     };
     assert_eq!(open.positions[0].offset, 41);
     hear(&mut member, led_elsewhere(1, 0, Some(41)));
     assert_eq!(orders(&mut member), ["2: from Offset(41)"]);
     arrive(&mut member, 1, batch(41));
-    assert!(member.has_room(), "it is the earlier reader's");
+    assert!(member.has_room(), "a batch from the previous reader is dropped");
 }
 
 #[tokio::test]
@@ -296,7 +298,7 @@ async fn a_partition_goes_on_at_its_new_leader_rests_and_is_sought_there() {
         }),
         ..v1::PartitionData::default()
     };
-    hear(&mut member, Hear::Data(moved));
+    hear(&mut member, ResponseMessage::Data(moved));
     assert_eq!(orders(&mut member), ["1: from Offset(6)"]);
     member.pause(partitions(&[0]));
     member.pause(Vec::new());

@@ -1,4 +1,4 @@
-//! Records on their way into batches: what `send` fills and the driver empties.
+//! Accumulates records into batches. `send` fills it and the driver drains it.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -14,33 +14,33 @@ use crate::brokers::Leader;
 use crate::clock::BootTime;
 use crate::error::Error;
 
-/// What a producer has to know of a topic.
+/// The topic metadata that a producer needs.
 #[derive(Debug)]
 pub(super) struct FoundTopic {
     /// `namespace/name`.
     pub(super) full_name: Arc<str>,
     pub(super) batch_bytes_max: usize,
-    /// By partition, of which there is at least one.
+    /// Indexed by partition. Never empty.
     pub(super) leaders: Vec<Leader>,
 }
 
-/// One part in so many of the topic's limit is left free: what a codec can add to records that do
-/// not compress (0.4 % for lz4, less for the others).
+/// 1/N of the topic's size limit is kept as headroom for what a codec can add to incompressible
+/// records (0.4% for lz4, less for the others).
 const EXPANSION_SHARE: usize = 128;
 
-/// Queues of batches by partition, under one lock that is never held across an await, and the
-/// bytes that may be held.
+/// Per-partition batch queues and the buffer budget. The queues are under one lock, which is never
+/// held across an await.
 #[derive(Debug)]
 pub(super) struct Accumulator {
     config: ProducerConfig,
     state: Mutex<State>,
-    /// Bytes that may still be handed in.
+    /// Free buffer space, in bytes.
     buffer: Semaphore,
-    /// Callers that wait for `buffer`: lingering would only hold them up.
+    /// Number of callers waiting for `buffer`. While there are any, batches do not linger.
     waiting: AtomicUsize,
     /// Wakes the driver.
     work: Notify,
-    /// Rises when partitions get other leaders.
+    /// Incremented whenever a partition's leader changes.
     leadership: AtomicU64,
 }
 
@@ -48,34 +48,34 @@ pub(super) struct Accumulator {
 struct State {
     topics: HashMap<Arc<str>, TopicState>,
     queues: Vec<Queue>,
-    /// Queues that were empty and no longer are, for the driver.
+    /// Queues that have become non-empty since the driver last checked.
     newly_active: Vec<usize>,
     next_ticket: u64,
-    /// Every batch without an outcome.
+    /// All batches without an outcome, by ticket id.
     unresolved: BTreeMap<u64, BatchDelivery>,
-    /// Batches with a lower number do not linger.
+    /// Batches with a lower ticket id do not linger.
     flush_before: u64,
     /// First failure since the last flush.
     failure: Option<Error>,
-    /// Why nothing is taken any more.
+    /// Once set, new records are rejected with this error.
     closed: Option<Error>,
 }
 
-/// A batch for the driver, or when there will be one.
+/// The result of polling a queue for a batch.
 #[derive(Debug)]
 pub(super) enum Take {
     Draft(Draft),
-    /// A batch is open and lingers until then.
+    /// A batch is open and lingers until this time.
     Lingers(BootTime),
     Empty,
 }
 
-/// Why a record was not taken.
+/// The reason a record was not accepted.
 #[derive(Debug)]
 pub(super) enum PushError {
-    /// Its topic has to be looked up first.
+    /// The topic must be looked up first.
     UnknownTopic,
-    /// It will not do.
+    /// The record is rejected with this error.
     Refused(Error),
 }
 
@@ -101,8 +101,8 @@ impl Accumulator {
         &self.config
     }
 
-    /// Waits until `bytes` more may be held. Forgotten when the record is in a batch, the permit
-    /// is given back when that is resolved.
+    /// Reserves `bytes` of buffer space, waiting if necessary. The caller forgets the permit once
+    /// the record is in a batch, and `resolve` returns the space.
     pub(super) async fn reserve(&self, bytes: usize) -> Result<SemaphorePermit<'_>, Error> {
         let limit = self.config.buffer_bytes_max;
         if bytes > limit {
@@ -181,7 +181,7 @@ impl Accumulator {
         })
     }
 
-    /// Adds a finished batch behind everything that its partition has; its size was reserved.
+    /// Appends a prebuilt batch to its partition's queue. Its size must be reserved.
     pub(super) fn push_batch(
         &self,
         topic: &Arc<str>,
@@ -206,7 +206,7 @@ impl Accumulator {
         Ok(delivery)
     }
 
-    /// What a topic is like, as just heard.
+    /// Stores a topic's freshly fetched metadata.
     pub(super) fn learn_topic(&self, topic: &Arc<str>, found: FoundTopic) {
         let FoundTopic {
             full_name,
@@ -238,12 +238,12 @@ impl Accumulator {
         }
     }
 
-    /// Changes whenever a partition gets another leader.
+    /// A counter that changes whenever a partition's leader does.
     pub(super) fn leadership(&self) -> u64 {
         self.leadership.load(Ordering::Relaxed)
     }
 
-    /// Who leads the partition of a queue, as last heard.
+    /// The last known leader of a queue's partition.
     pub(super) fn leader(&self, queue: usize) -> Leader {
         let State { topics, queues, .. } = &*self.state();
         let queue = &queues[queue];
@@ -251,7 +251,7 @@ impl Accumulator {
         leaders.get(queue.partition as usize)?.clone()
     }
 
-    /// A broker has named the leader of a queue's partition.
+    /// Applies a broker's leader hint to a queue's partition.
     pub(super) fn learn_leader(&self, queue: usize, leader: &str) {
         let State { topics, queues, .. } = &mut *self.state();
         let queue = &queues[queue];
@@ -263,7 +263,8 @@ impl Accumulator {
         }
     }
 
-    /// After such a refusal the next record of the topic looks it up first.
+    /// Marks a topic's metadata as stale if the rejection `reason` suggests so. The next record
+    /// then triggers a lookup.
     pub(super) fn doubt_topic_after(&self, topic: &str, reason: &str) {
         if matches!(
             reason,
@@ -274,7 +275,7 @@ impl Accumulator {
         }
     }
 
-    /// All topics that were written to, as the application and as brokers name them.
+    /// Returns all topics written to, as pairs of the application's name and the full name.
     pub(super) fn topics(&self) -> Vec<(Arc<str>, Arc<str>)> {
         let state = self.state();
         let topics = state.topics.iter();
@@ -283,12 +284,12 @@ impl Accumulator {
             .collect()
     }
 
-    /// Waits until there may be something new to do.
+    /// Waits until there may be new work for the driver.
     pub(super) async fn work(&self) {
         self.work.notified().await;
     }
 
-    /// Queues that were empty and no longer are, since the last call.
+    /// Takes the queues that have become non-empty since the last call.
     pub(super) fn newly_active(&self) -> Vec<usize> {
         std::mem::take(&mut self.state().newly_active)
     }
@@ -299,7 +300,7 @@ impl Accumulator {
         (Arc::clone(&queue.topic), queue.partition)
     }
 
-    /// The next batch of a queue that is due at `now`.
+    /// Takes a queue's next batch if it is due at `now`.
     pub(super) fn take(&self, queue: usize, now: BootTime) -> Take {
         let state = &mut *self.state();
         let flush_before = state.flush_before;
@@ -319,7 +320,7 @@ impl Accumulator {
         Take::Draft(queue.closed.pop_front().expect("the open batch was closed"))
     }
 
-    /// Takes batches of a queue that were created before `created`.
+    /// Removes a queue's batches that were created before `created`.
     pub(super) fn take_older(&self, queue: usize, created: BootTime) -> Vec<Ticket> {
         let queue = &mut self.state().queues[queue];
         if queue
@@ -341,13 +342,12 @@ impl Accumulator {
             .collect()
     }
 
-    /// Whether a queue has nothing.
     pub(super) fn is_empty(&self, queue: usize) -> bool {
         let queue = &self.state().queues[queue];
         queue.open.is_none() && queue.closed.is_empty()
     }
 
-    /// Tells everybody who waits for the batch, and gives its bytes back.
+    /// Completes a batch's deliveries and releases its buffer space.
     pub(super) fn resolve(&self, ticket: Ticket, outcome: Outcome) {
         {
             let state = &mut *self.state();
@@ -356,12 +356,12 @@ impl Accumulator {
                 state.failure.get_or_insert_with(|| error.clone());
             }
         }
-        // Nobody waits: then flush reports failures.
+        // If all deliveries were dropped, `flush` reports the failure.
         let _ = ticket.outcome.send(outcome);
         self.buffer.add_permits(ticket.held_bytes);
     }
 
-    /// Everything handed in so far, no longer lingering.
+    /// Ends lingering for all current batches and returns their deliveries.
     pub(super) fn start_flush(&self) -> Vec<BatchDelivery> {
         let state = &mut *self.state();
         state.flush_before = state.next_ticket;
@@ -369,12 +369,12 @@ impl Accumulator {
         state.unresolved.values().cloned().collect()
     }
 
-    /// The first failure since it was asked for.
+    /// Takes the first failure since the previous call.
     pub(super) fn take_failure(&self) -> Option<Error> {
         self.state().failure.take()
     }
 
-    /// Takes nothing any more, because of `error`; what is there is still sent.
+    /// Rejects further records with `error`. Buffered records are still sent.
     pub(super) fn close(&self, error: Error) {
         let state = &mut *self.state();
         state.closed.get_or_insert(error);
@@ -383,20 +383,19 @@ impl Accumulator {
         self.work.notify_one();
     }
 
-    /// Whether nothing is taken any more.
     pub(super) fn is_closed(&self) -> bool {
         self.state().closed.is_some()
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // A panic under the lock is a broken invariant; the state is whole all the same.
+        // A panic under the lock means a broken invariant, but the state is still usable.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl State {
-    /// The queue that a record goes to, and the topic's limit of a batch. Without partition and key it goes where a batch
-    /// is open and `has_room` under that limit.
+    /// Returns a record's queue and the topic's batch size limit. A record without partition or key
+    /// goes to a partition whose open batch `fits` it.
     fn route(
         &mut self,
         topic: &Arc<str>,
@@ -453,7 +452,7 @@ impl State {
         }
     }
 
-    /// Must be called before the first batch is put into an empty queue.
+    /// Must be called before the first batch is added to an empty queue.
     fn mark_active(&mut self, queue: usize) {
         let Queue { closed, open, .. } = &self.queues[queue];
         if closed.is_empty() && open.is_none() {
@@ -462,7 +461,7 @@ impl State {
     }
 }
 
-/// Whether a topic takes a batch of so many bytes.
+/// Checks a batch size against the topic's limit.
 fn check_size(bytes: usize, limit: usize) -> Result<(), Error> {
     let limit_name = "the topic's message_bytes_max";
     match bytes > limit {
@@ -475,7 +474,7 @@ fn check_size(bytes: usize, limit: usize) -> Result<(), Error> {
     }
 }
 
-/// Counts a waiting caller for as long as it lives: a future may be dropped at any await.
+/// Counts a waiting caller until dropped, because a future may be cancelled at any await.
 struct Waiting<'a>(&'a AtomicUsize);
 
 impl Waiting<'_> {

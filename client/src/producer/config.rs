@@ -1,4 +1,4 @@
-//! How a producer batches, waits and retries.
+//! Producer configuration.
 
 use std::time::Duration;
 
@@ -7,52 +7,62 @@ use headwater_record::Compression;
 use crate::error::Error;
 use crate::limits;
 
-/// When a batch is acknowledged.
+/// The acknowledgement that a producer requires for each batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Acks {
-    /// At once, before anything is stored; there are no offsets then.
+    /// Acknowledged immediately, before it is stored. No offsets are reported.
     None,
-    /// When the leader has stored it as the topic's durability class demands.
+    /// Acknowledged once the leader has stored it, according to the topic's durability class.
     Leader,
-    /// When every in-sync replica has stored it as the topic's durability class demands.
+    /// Acknowledged once every in-sync replica has stored it, according to the topic's durability
+    /// class.
     #[default]
     All,
 }
 
-/// How a producer batches, waits and retries.
+/// Settings of a [`Producer`](crate::Producer): acknowledgements, batching, buffering and retries.
+///
+/// Start from [`ProducerConfig::new`] and chain the setters.
+/// [`Client::producer`](crate::Client::producer) validates the result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProducerConfig {
-    /// When a batch is acknowledged. Default: all.
+    /// The required acknowledgement. Default: [`Acks::All`].
     pub acks: Acks,
-    /// How batches are compressed, by this client. Default: none.
+    /// The codec with which the client compresses batches. Default: none.
     pub compression: Compression,
-    /// A batch is closed when its records reach this size, in bytes before compression.
-    /// Default: 256 KiB; bounded by what the topic takes.
+    /// Maximum batch size in bytes, before compression. The topic's own limit also applies.
+    /// Default: 256 KiB.
     pub batch_bytes_max: usize,
-    /// How long an open batch waits for more records. 0 (the default) sends at once what has
-    /// gathered while earlier batches were on their way.
+    /// The time an open batch waits for more records.
+    ///
+    /// Default: 0, which sends as soon as possible. Records still accumulate into batches while
+    /// earlier ones are in flight.
     pub linger: Duration,
-    /// Bytes of records that may be handed in and not yet acknowledged; `send` waits beyond that.
-    /// Default: 32 MiB.
+    /// Maximum bytes of records that are buffered or awaiting acknowledgement. Beyond this, `send`
+    /// waits. Default: 32 MiB.
     pub buffer_bytes_max: usize,
-    /// How long a record may take from `send` to its acknowledgement, retries included. Nothing
-    /// older is ever sent again. Default: 2 minutes, which is also the bound.
+    /// Maximum time from `send` to acknowledgement, including retries. Older records are never
+    /// resent. Default and maximum: 2 minutes.
     pub delivery_timeout: Duration,
-    /// Retries never store a record twice and never reorder. Default: true. Without it a batch
-    /// is not sent again once it may have been stored.
+    /// Whether retries are idempotent, so that they neither duplicate nor reorder records. If
+    /// `false`, a batch that may have been stored is not retried. Default: `true`.
     pub idempotent: bool,
-    /// `name` or `namespace/name` of this producer: whoever used the name before is fenced, and
-    /// stops with [`Error::Fenced`]. Default: none, an identity of its own.
+    /// A stable name for this producer, as `name` or `namespace/name`. Any earlier producer with
+    /// the same name is fenced and stops with [`Error::Fenced`]. Requires idempotence.
+    ///
+    /// Default: `None`, an anonymous producer.
     pub name: Option<String>,
-    /// Batches that may be on their way to one partition. Default: 16, which is also the bound
-    /// (the leader remembers that many).
+    /// Maximum unacknowledged batches per partition. Default and maximum: 16, the number of batches
+    /// that the leader remembers per producer.
     pub batches_in_flight_max: usize,
-    /// After the first batch that cannot be stored nothing more is sent: what was handed in behind
-    /// it is [`Error::NotSent`], and each partition holds its records from the start without a gap.
-    /// Default: false, the others are stored all the same.
+    /// Whether to stop at the first batch that cannot be stored. Later records then fail with
+    /// [`Error::NotSent`], so each partition holds a prefix of its records without gaps.
+    ///
+    /// Default: `false`, which keeps sending the other batches.
     pub stop_on_failure: bool,
-    /// How often topics are looked at for new partitions, while records are sent. Default: 10 s.
+    /// The interval at which topics are checked for new partitions while records are being sent.
+    /// Default: 10 s.
     pub refresh_interval: Duration,
 }
 
@@ -75,78 +85,78 @@ impl Default for ProducerConfig {
 }
 
 impl ProducerConfig {
-    /// The defaults.
+    /// Creates a configuration with default settings.
     pub fn new() -> ProducerConfig {
         ProducerConfig::default()
     }
 
-    /// The same with other acks.
+    /// Sets the required acknowledgement.
     pub fn acks(mut self, acks: Acks) -> ProducerConfig {
         self.acks = acks;
         self
     }
 
-    /// The same with another compression.
+    /// Sets the compression codec.
     pub fn compression(mut self, compression: Compression) -> ProducerConfig {
         self.compression = compression;
         self
     }
 
-    /// The same with another size of batches, in bytes before compression.
+    /// Sets the maximum batch size in bytes, before compression.
     pub fn batch_bytes_max(mut self, bytes: usize) -> ProducerConfig {
         self.batch_bytes_max = bytes;
         self
     }
 
-    /// The same with another linger.
+    /// Sets the time an open batch waits for more records.
     pub fn linger(mut self, linger: Duration) -> ProducerConfig {
         self.linger = linger;
         self
     }
 
-    /// The same with another bound on buffered bytes.
+    /// Sets the maximum bytes of records that are buffered or awaiting acknowledgement.
     pub fn buffer_bytes_max(mut self, bytes: usize) -> ProducerConfig {
         self.buffer_bytes_max = bytes;
         self
     }
 
-    /// The same with another delivery timeout.
+    /// Sets the maximum time from `send` to acknowledgement. It must not exceed 2 minutes.
     pub fn delivery_timeout(mut self, timeout: Duration) -> ProducerConfig {
         self.delivery_timeout = timeout;
         self
     }
 
-    /// The same with or without idempotence.
+    /// Enables or disables idempotent retries.
     pub fn idempotent(mut self, idempotent: bool) -> ProducerConfig {
         self.idempotent = idempotent;
         self
     }
 
-    /// The same with a name.
+    /// Sets the producer's name, which fences any earlier producer with the same name.
     pub fn name(mut self, name: impl Into<String>) -> ProducerConfig {
         self.name = Some(name.into());
         self
     }
 
-    /// The same with another bound on batches in flight to one partition.
+    /// Sets the maximum unacknowledged batches per partition, from 1 to 16.
     pub fn batches_in_flight_max(mut self, batches: usize) -> ProducerConfig {
         self.batches_in_flight_max = batches;
         self
     }
 
-    /// The same, stopping after the first failure or not.
+    /// Sets whether the producer stops at the first batch that cannot be stored.
     pub fn stop_on_failure(mut self, stop: bool) -> ProducerConfig {
         self.stop_on_failure = stop;
         self
     }
 
-    /// The same, looking for new partitions at another interval.
+    /// Sets the interval at which topics are checked for new partitions.
     pub fn refresh_interval(mut self, interval: Duration) -> ProducerConfig {
         self.refresh_interval = interval;
         self
     }
 
-    /// Refuses what cannot work.
+    /// Rejects invalid settings.
     pub(crate) fn validate(&self) -> Result<(), Error> {
         let fault = if self.batch_bytes_max == 0 {
             "batch_bytes_max is 0"

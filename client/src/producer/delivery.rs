@@ -1,4 +1,4 @@
-//! Futures of outcomes. All records of a batch share one channel.
+//! Delivery futures. All records of a batch share one channel.
 
 use std::fmt;
 use std::future::Future;
@@ -13,10 +13,13 @@ use tokio::sync::oneshot;
 use crate::error::Error;
 use crate::record::{BatchAck, RecordMetadata};
 
-/// What became of a batch.
+/// The result of sending a batch.
 pub(crate) type Outcome = Result<BatchAck, Error>;
 
-/// Resolves when the batch has an outcome.
+/// A future that resolves when a batch is acknowledged or has failed. Returned by
+/// [`Producer::send_batch`](crate::Producer::send_batch).
+///
+/// Dropping it does not cancel the send.
 #[derive(Clone)]
 #[must_use = "await it, or drop it knowingly and call flush"]
 pub struct BatchDelivery {
@@ -24,7 +27,7 @@ pub struct BatchDelivery {
 }
 
 impl BatchDelivery {
-    /// The two ends: who decides, and who waits.
+    /// Creates a delivery and the sender that completes it.
     pub(crate) fn channel() -> (oneshot::Sender<Outcome>, BatchDelivery) {
         let (sender, receiver) = oneshot::channel();
         (
@@ -40,7 +43,7 @@ impl Future for BatchDelivery {
     type Output = Outcome;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Outcome> {
-        // The other end goes away unanswered only if the runtime stops the sending task.
+        // The sender is dropped without a result only if the runtime stops the driver task.
         let outcome = ready!(self.outcome.poll_unpin(cx));
         Poll::Ready(outcome.unwrap_or(Err(Error::Closed)))
     }
@@ -54,13 +57,16 @@ impl fmt::Debug for BatchDelivery {
     }
 }
 
-/// Resolves when the record has an outcome.
+/// A future that resolves when a record is acknowledged or has failed. Returned by
+/// [`Producer::send`](crate::Producer::send).
+///
+/// Dropping it does not cancel the send.
 #[derive(Clone, Debug)]
 #[must_use = "await it, or drop it knowingly and call flush"]
 pub struct Delivery {
     pub(super) batch: BatchDelivery,
     pub(super) topic: Arc<str>,
-    /// The record's place in its batch.
+    /// The record's index in its batch.
     pub(super) index: u32,
 }
 

@@ -1,4 +1,5 @@
-//! The task behind a producer: takes batches, sends them, handles answers, connects again.
+//! The producer's background task. It drains and sends batches, handles acknowledgements, and
+//! reconnects.
 
 use std::future::{pending, poll_fn};
 use std::sync::Arc;
@@ -20,58 +21,58 @@ use crate::config::ClientConfig;
 use crate::error::Error;
 use crate::task::{Task, optional};
 
-/// How often batches are looked at for their age, at least.
+/// Maximum interval between checks for expired batches.
 const EXPIRY_CHECK_MAX: Duration = Duration::from_millis(500);
 
-/// Tokio's timer counts whole milliseconds and never wakes too soon, so it wakes up to so much too late: asked for a
-/// millisecond, it takes two. A batch that lingers for one would wait for twice as long.
+/// Tokio's timer has millisecond resolution and never fires early, so it can be this late. Without
+/// compensation, a linger of 1 ms would take 2 ms.
 const TIMER_LATENESS: Duration = Duration::from_millis(1);
 
-/// Sends what an [`Accumulator`] gathers. Owns everything about batches that were taken.
+/// Sends the batches of an [`Accumulator`], and owns them once they are taken.
 #[derive(Debug)]
 pub(super) struct Driver {
     pub(super) accumulator: Arc<Accumulator>,
     pub(super) brokers: Brokers,
     client: ClientConfig,
-    /// By number of their queue.
+    /// Indexed by queue.
     lanes: Vec<Lane>,
-    /// By lane.
+    /// Indexed like `senders`.
     routes: Vec<Route>,
-    /// Numbers of the lanes with something to do, each once, in the order of their turns.
+    /// Indexes of the senders that have work, without duplicates, in round-robin order.
     active: Vec<usize>,
-    /// One for each leader that was needed.
+    /// One per leader used so far.
     pub(super) links: Vec<Link>,
     next_request_seq: i64,
-    /// The newest that was given to this producer.
+    /// The latest identity granted to this producer.
     identity: Option<Identity>,
     identity_request: Option<Task<Result<Granted, Error>>>,
     topics_refresh: Option<Task<()>>,
     topics_refreshed: BootTime,
-    /// Asks who leads, while a leader is lost.
+    /// The pending leader lookup, while a leader is unreachable.
     pub(super) leader_search: Option<Task<()>>,
-    /// A broker has said that it does not lead, but not who does.
+    /// A broker has responded `NOT_LEADER` without naming the leader.
     pub(super) is_leader_unknown: bool,
     expiry_checked: BootTime,
-    /// Why nothing more is sent, if the producer is to stop after a failure.
+    /// With `stop_on_failure`, the error for all batches after the first failure.
     stopped: Option<Error>,
 }
 
-/// Where a lane sends.
+/// The link on which a partition is sent.
 #[derive(Clone, Copy, Debug)]
 struct Route {
     link: usize,
-    /// The leadership for which the link was chosen.
+    /// The leader generation for which the link was chosen.
     leadership: Option<u64>,
 }
 
-/// What wakes the driver.
+/// The event that woke the driver.
 enum Wake {
     Work,
     Link(usize, News),
     Identity(Result<Granted, Error>),
     Refreshed,
     Searched,
-    /// It is this time, as nearly as the timer can tell.
+    /// The timer for this time has fired, within its resolution.
     Time(BootTime),
 }
 
@@ -102,12 +103,13 @@ impl Driver {
         }
     }
 
-    /// Runs until the accumulator is closed and everything that it had is resolved.
+    /// Runs until the accumulator is closed and all its batches are resolved.
     pub(super) async fn run(mut self) {
         let mut reached = BootTime::now();
         loop {
             let now = BootTime::now().max(reached);
-            // Asked first: behind a close nothing is handed in, so that `activate` sees all.
+            // Check this first: nothing is added after a close, so `activate` then sees every
+            // queue.
             let closed = self.accumulator.is_closed();
             self.activate();
             self.expire(now);
@@ -130,7 +132,7 @@ impl Driver {
         }
     }
 
-    /// Takes notice of queues that got their first batch.
+    /// Activates the queues that have become non-empty.
     fn activate(&mut self) {
         for queue in self.accumulator.newly_active() {
             while self.lanes.len() <= queue {
@@ -150,7 +152,8 @@ impl Driver {
         }
     }
 
-    /// Sends what can be sent; returns when there will be more without anything else happening.
+    /// Sends every batch that is ready. Returns the time at which more will be ready, absent other
+    /// events.
     fn pump(&mut self, now: BootTime) -> Option<BootTime> {
         let (accumulator, lanes) = (&self.accumulator, &self.lanes);
         self.active
@@ -187,7 +190,7 @@ impl Driver {
             }
         }
         if !starved.is_empty() {
-            // Those that got nothing come first when there is credit again.
+            // Starved partitions go first once there is credit again.
             let mut next = starved.iter().peekable();
             self.active.retain(|lane| next.next_if_eq(&lane).is_none());
             self.active.splice(0..0, starved);
@@ -204,7 +207,7 @@ impl Driver {
             let lane = &mut self.lanes[index];
             if let Some(batch) = lane.to_send(now) {
                 let link = &mut self.links[link];
-                let stream = link.stream().expect("pump has looked");
+                let stream = link.stream().expect("pump has checked the link");
                 if !stream.has_credit(batch.bytes().len()) {
                     return Pumped::NoCredit;
                 }
@@ -238,8 +241,8 @@ impl Driver {
         }
     }
 
-    /// The link on which a lane sends: that to the leader of its partition. `None` while an earlier link owes answers, or
-    /// a new leader could get later batches first.
+    /// Returns the link to a partition's leader. Returns `None` while a previous link has
+    /// unacknowledged batches, because the new leader could otherwise receive later batches first.
     fn link_of(&mut self, lane: usize) -> Option<usize> {
         let leadership = Some(self.accumulator.leadership());
         if self.routes[lane].leadership != leadership {
@@ -263,7 +266,7 @@ impl Driver {
             })
     }
 
-    /// The active lanes that send on a link.
+    /// Returns the active senders that use a link.
     pub(super) fn lanes_on(&self, link: usize) -> Vec<usize> {
         let lanes = self.active.iter().copied();
         lanes
@@ -271,7 +274,7 @@ impl Driver {
             .collect()
     }
 
-    /// Gives a lane the producer's identity, or asks for one.
+    /// Gives a sender the producer's identity, or else requests a new one and returns false.
     fn adopt_identity(&mut self, lane: usize) -> bool {
         if let Some(identity) = self.identity
             && self.lanes[lane].adopt(identity)
@@ -340,20 +343,20 @@ impl Driver {
         }
     }
 
-    /// Stops for good if the producer has a name: it is somebody else's now. To write under a newer
-    /// epoch, or to ask for one again, would fence them in turn.
+    /// Stops a named producer permanently, because another producer now owns the name. Using or
+    /// requesting a newer epoch would fence that producer in turn.
     fn fenced(&mut self) {
         let Some(name) = self.accumulator.config().name.clone() else {
             return;
         };
         let error = Error::Fenced { name };
         self.accumulator.close(error.clone());
-        // Queues that began before the close fail with the others.
+        // Also fail the queues that became active before the close.
         self.activate();
         self.fail(self.active.clone(), &error);
     }
 
-    /// Handles what has come of a link, and everything else that is there already.
+    /// Handles a link's event, then all events that are already available on any link.
     fn handle_all(&mut self, link: usize, news: News) {
         match news {
             News::Opened(Ok(stream)) => self.links[link].opened(stream),
@@ -380,14 +383,14 @@ impl Driver {
             }
             Event::Draining(pause) => {
                 tracing::info!(
-                    "the broker is about to stop; connecting again when it has answered"
+                    "the broker is shutting down; reconnecting after its last acknowledgement"
                 );
                 stream.drain(pause);
             }
             Event::Shortcut => {
                 stream.has_shortcut = true;
                 stream.drain(Duration::ZERO);
-                // The silence so far may have been the leader's.
+                // Restart the silence timer: the silence so far may have been the leader's.
                 self.links[link].heard(BootTime::now());
             }
             Event::Ended(error) => {
@@ -436,8 +439,8 @@ impl Driver {
         }
     }
 
-    /// Leaves a stream; opens another after `pause`, or after the backoff's. To a broker that was only dialed as a leader
-    /// that can wait until it is needed.
+    /// Closes a link's stream and reopens it after `pause`, or else after the backoff. An unused
+    /// link to a leader is reopened only when needed.
     pub(super) fn disconnect(&mut self, link: usize, pause: Option<Duration>) {
         let backoff = self.links[link].close();
         let now = BootTime::now();
@@ -452,7 +455,7 @@ impl Driver {
         }
     }
 
-    /// Gives up everything that lanes have.
+    /// Fails all batches of these senders.
     fn fail(&mut self, lanes: Vec<usize>, error: &Error) {
         let mut resolved = Vec::new();
         for lane in &lanes {
@@ -463,12 +466,12 @@ impl Driver {
         self.resolve(resolved);
     }
 
-    /// Sends nothing behind a failure, if the producer is to stop there.
+    /// With `stop_on_failure`, fails the batches that are certainly not stored after a failure.
     fn give_up_unstored(&mut self) {
         let Some(error) = self.stopped.clone() else {
             return;
         };
-        // Queues that began before the close are given up with the others.
+        // Also abort the queues that became active before the close.
         self.activate();
         let mut resolved = Vec::new();
         for lane in &self.active {
@@ -479,7 +482,7 @@ impl Driver {
         self.resolve(resolved);
     }
 
-    /// Gives up batches that are too old.
+    /// Fails batches that have exceeded the delivery timeout.
     fn expire(&mut self, now: BootTime) {
         if now.since(self.expiry_checked) < expiry_interval(&self.accumulator) {
             return;
@@ -501,11 +504,11 @@ impl Driver {
         self.resolve(resolved);
     }
 
-    /// Leaves streams on which a broker owes answers for too long.
+    /// Disconnects streams whose acknowledgements are overdue.
     fn watch_progress(&mut self, now: BootTime) {
         for link in 0..self.links.len() {
             if self.links[link].silent_for(now) > self.client.request_timeout {
-                tracing::warn!("the broker does not answer; connecting again");
+                tracing::warn!("the broker is not responding; reconnecting");
                 self.disconnect(link, None);
             }
         }
@@ -538,11 +541,11 @@ impl Driver {
     }
 }
 
-/// How far a lane got.
+/// The reason `pump_lane` stopped.
 enum Pumped {
-    /// There is no more now; at this time there may be.
+    /// Nothing more to send, until this time if given.
     Until(Option<BootTime>),
-    /// The stream takes nothing more now.
+    /// The stream has no flow-control credit left.
     NoCredit,
 }
 

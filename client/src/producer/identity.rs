@@ -1,4 +1,4 @@
-//! Who a producer is to the brokers.
+//! The producer id and epoch.
 
 use headwater_proto::v1;
 
@@ -6,15 +6,15 @@ use crate::backoff::Backoff;
 use crate::brokers::{Brokers, Leader};
 use crate::error::Error;
 
-/// Who a batch is from, apart from its sequence number.
+/// A producer id with its epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Identity {
     pub(super) id: i64,
     pub(super) epoch: i16,
 }
 
-/// What a producer was given, and how often it has asked: each request takes an epoch of a name, also
-/// one whose answer was lost.
+/// A granted identity, and the number of requests it took. Each request for a named producer
+/// consumes an epoch, even if its response is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Granted {
     pub(super) identity: Identity,
@@ -22,20 +22,20 @@ pub(super) struct Granted {
 }
 
 impl Granted {
-    /// Whether a name that had given `earlier` gives this after so many requests: if not, somebody
-    /// else has asked for it in between.
+    /// Whether this identity can follow `earlier` after `requests` requests. If not, another
+    /// producer has claimed the name in between.
     pub(super) fn follows(self, earlier: Identity) -> bool {
         let epoch = i32::from(self.identity.epoch);
         let taken = match self.identity.id == earlier.id {
             true => epoch - i32::from(earlier.epoch),
-            // Its epochs were used up, or the cluster was restored and has forgotten the name.
+            // The epochs were exhausted, or the cluster was restored and has forgotten the name.
             false => epoch + 1,
         };
         (1..=self.requests).contains(&taken)
     }
 }
 
-/// Asks for an identity until there is one, or an answer that will not change.
+/// Requests an identity, retrying until it succeeds or fails permanently.
 pub(super) async fn init_producer(
     brokers: Brokers,
     mut leader: Leader,
@@ -45,7 +45,7 @@ pub(super) async fn init_producer(
     let mut requests = 0;
     loop {
         requests += 1;
-        // Any broker will do. The leader comes first because it has just answered.
+        // Any broker can serve this. The leader is tried first because it has just responded.
         let transport = brokers.reach(leader.take().as_deref()).await;
         let request = v1::InitProducerRequest {
             producer_name: producer_name.clone(),
@@ -88,9 +88,9 @@ mod tests {
         };
         assert!(follows((1, 4), 1, (1, 3)));
         assert!(follows((2, 0), 1, (1, i16::MAX)));
-        assert!(!follows((1, 5), 1, (1, 3)), "somebody has epoch 4");
-        assert!(!follows((2, 1), 1, (1, i16::MAX)), "somebody has epoch 0");
-        assert!(follows((1, 5), 2, (1, 3)), "an answer was lost");
+        assert!(!follows((1, 5), 1, (1, 3)), "another producer has epoch 4");
+        assert!(!follows((2, 1), 1, (1, i16::MAX)), "another producer has epoch 0");
+        assert!(follows((1, 5), 2, (1, 3)), "a response was lost");
         assert!(follows((1, 4), 2, (1, 3)), "a request was lost");
         assert!(!follows((1, 6), 2, (1, 3)));
     }

@@ -1,16 +1,16 @@
-//! What is on its way to one partition: order, sequence numbers, and what may be sent again.
+//! The in-flight batches of one partition: their order, sequence numbers and retries.
 //!
-//! A state machine without I/O. The batches that were taken stand in `in_flight` in the order of
-//! their sequence numbers, which is the order in which they were handed in:
+//! This is a state machine without I/O. `in_flight` holds the batches in sequence order, which is
+//! also the order in which they were submitted:
 //!
 //! ```text
 //! maybe stored …│ certainly not stored …
-//! outstanding … │ queued …                  (while the window is whole)
+//! outstanding … │ queued …                  (while the window is intact)
 //! ```
 //!
-//! After a refusal the broker refuses everything later of the window, so the lane waits until all
-//! that is outstanding is answered, opens a higher window and sends the rest again in order:
-//! unchanged if it may be stored, else under whatever sequence is right then.
+//! After a rejection, the broker rejects every later batch of the same window. The sender therefore
+//! waits for all outstanding responses, opens a higher window, and resends the rest in order. A
+//! batch that may be stored is resent unchanged; any other is renumbered if necessary.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -28,47 +28,48 @@ use crate::clock::BootTime;
 use crate::error::Error;
 use crate::record::BatchAck;
 
-/// An outcome and whom to tell.
+/// A batch's ticket and its outcome.
 pub(super) type Resolved = (Ticket, Outcome);
 
-/// The batches on their way to one partition.
+/// The in-flight batches of one partition.
 #[derive(Debug)]
 pub(super) struct Lane {
     topic: Arc<str>,
     partition: u32,
     idempotent: bool,
-    /// Nothing older is sent.
+    /// The delivery timeout. Older batches are not sent.
     timeout: Duration,
     in_flight: VecDeque<Sent>,
     identity: Option<Identity>,
-    /// Identity that must not be used here again.
+    /// An identity that must not be reused for this partition.
     spent: Option<Identity>,
-    /// Sequence of the first batch in flight: follows the last one stored.
+    /// Sequence number of the first in-flight batch, which follows the last stored one.
     front_sequence: i32,
-    /// Sequence of the next batch that is taken.
+    /// Sequence number of the next batch to be added.
     next_sequence: i32,
     window: u32,
-    /// A batch of this window has failed: nothing is sent before all are answered.
+    /// A batch of this window has failed. Nothing is sent until all outstanding ones have a
+    /// response.
     broken: bool,
-    /// The broker has refused a batch of this window, and so stores nothing behind it. Behind one
-    /// whose outcome is unknown it may have.
+    /// The broker has rejected a batch of this window, so it stores none of the later ones. This
+    /// does not hold after an unknown outcome.
     refused: bool,
     repair: Repair,
-    /// Why a batch was refused that is sent again, until one is stored.
+    /// The last retriable rejection, until a batch is stored.
     refusal: Option<Error>,
-    /// Nothing is sent before then.
+    /// The end of the retry backoff.
     pause_until: Option<BootTime>,
     backoff: Backoff,
 }
 
-/// What has to be done before a broken lane goes on. The later contains the earlier.
+/// The recovery that a broken window needs. Each variant includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Repair {
-    /// Send the same again.
+    /// Resend the batches unchanged.
     Resend,
-    /// A batch is gone for good: those behind it move up in the sequence.
+    /// A batch has failed permanently, so the later ones are renumbered to close the gap.
     Renumber,
-    /// The sequence itself is in doubt: go on under another identity.
+    /// The sequence state is uncertain, so continue under a new identity.
     Renew,
 }
 
@@ -78,17 +79,17 @@ struct Sent {
     batch: Batch,
     created: BootTime,
     state: SendState,
-    /// An answer was lost, so it may be stored: it is sent again unchanged or not at all.
+    /// A response was lost, so the batch may be stored. It is resent unchanged or not at all.
     maybe_stored: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum SendState {
-    /// To be sent.
+    /// Waiting to be sent.
     Queued,
-    /// Sent as this request, unanswered.
+    /// Sent with this request sequence number, and awaiting the response.
     Outstanding(i64),
-    /// Answered; to be sent again when the lane has settled.
+    /// To be resent once all outstanding batches have a response.
     Refused,
 }
 
@@ -135,18 +136,18 @@ impl Lane {
         self.window
     }
 
-    /// Whether anything is sent and not answered.
+    /// Whether any batch is awaiting a response.
     pub(super) fn is_waiting(&self) -> bool {
         let mut sent = self.in_flight.iter();
         sent.any(|sent| matches!(sent.state, SendState::Outstanding(_)))
     }
 
-    /// Whether nothing can be sent before [`adopt`](Lane::adopt).
+    /// Whether [`adopt`](Lane::adopt) must be called before anything can be sent.
     pub(super) fn needs_identity(&self) -> bool {
         self.idempotent && self.identity.is_none()
     }
 
-    /// Takes an identity on, unless it was used up here before.
+    /// Adopts an identity. Returns false if it was already spent for this partition.
     #[must_use]
     pub(super) fn adopt(&mut self, identity: Identity) -> bool {
         assert!(self.needs_identity());
@@ -159,17 +160,17 @@ impl Lane {
         true
     }
 
-    /// When sending goes on, if it pauses after `now`.
+    /// The end of the backoff, if it is after `now`.
     pub(super) fn paused_until(&self, now: BootTime) -> Option<BootTime> {
         self.pause_until.filter(|until| *until > now)
     }
 
-    /// Whether one more batch may be taken.
+    /// Whether another batch may be added.
     pub(super) fn has_room(&self, batches_max: usize, now: BootTime) -> bool {
         self.may_send(now) && self.in_flight.len() < batches_max
     }
 
-    /// Takes a batch behind all others. What cannot be encoded is resolved at once.
+    /// Builds a batch and appends it. Returns its failed outcome if it cannot be encoded.
     pub(super) fn push(&mut self, draft: Draft) -> Result<(), Resolved> {
         assert!(!self.needs_identity());
         let producer = self.producer(self.next_sequence);
@@ -204,7 +205,7 @@ impl Lane {
         (now.since(next.created) < self.timeout).then_some(&next.batch)
     }
 
-    /// The batch that [`to_send`](Lane::to_send) gave was sent.
+    /// Marks the batch returned by [`to_send`](Lane::to_send) as sent.
     pub(super) fn sent(&mut self, request_seq: i64) {
         let mut queued = self
             .in_flight
@@ -214,7 +215,7 @@ impl Lane {
         sent.state = SendState::Outstanding(request_seq);
     }
 
-    /// The broker's answer to a request. One that nobody waits for any more changes nothing.
+    /// Handles the broker's response to a request. A response to an abandoned request is ignored.
     pub(super) fn answered(
         &mut self,
         request_seq: i64,
@@ -233,7 +234,7 @@ impl Lane {
         self.settle_if_answered(now, resolved);
     }
 
-    /// The connection is gone. What was outstanding may be stored.
+    /// Handles a lost connection. Outstanding batches may have been stored.
     pub(super) fn disconnected(&mut self, now: BootTime, resolved: &mut Vec<Resolved>) {
         self.doubt_outstanding();
         self.broken = true;
@@ -243,7 +244,7 @@ impl Lane {
         self.settle_if_answered(now, resolved);
     }
 
-    /// Gives up what is too old.
+    /// Fails batches that have exceeded the delivery timeout.
     pub(super) fn expire(&mut self, now: BootTime, resolved: &mut Vec<Resolved>) {
         while let Some(front) = self.in_flight.front() {
             if now.since(front.created) < self.timeout {
@@ -251,14 +252,14 @@ impl Lane {
             }
             let outstanding = matches!(front.state, SendState::Outstanding(_)) && !self.refused;
             if front.maybe_stored || outstanding {
-                // Everything behind it was sent on the assumption that it is stored.
+                // All later batches were sent on the assumption that this one is stored.
                 self.doubt_outstanding();
                 self.broken = true;
                 self.repair = Repair::Renew;
                 let cause = format!("no answer within {:?}", self.timeout);
                 self.resolve_doubtful(&cause, resolved);
             } else {
-                let front = self.in_flight.pop_front().expect("was looked at above");
+                let front = self.in_flight.pop_front().expect("checked above");
                 resolved.push((front.ticket, self.not_stored()));
                 self.broken = true;
                 self.repair = self.repair.max(Repair::Renumber);
@@ -267,7 +268,7 @@ impl Lane {
         }
     }
 
-    /// The outcome of a batch that is too old and certainly not stored.
+    /// The outcome of a batch that has expired and is certainly not stored.
     pub(super) fn not_stored(&self) -> Outcome {
         let unreachable = || "the broker could not be reached".to_owned();
         Err(Error::DeliveryTimeout {
@@ -281,7 +282,7 @@ impl Lane {
         })
     }
 
-    /// Gives everything up because of `error`.
+    /// Fails all batches with `error`.
     pub(super) fn fail(&mut self, error: &Error, resolved: &mut Vec<Resolved>) {
         self.doubt_outstanding();
         self.resolve_doubtful(&error.to_string(), resolved);
@@ -295,7 +296,8 @@ impl Lane {
         self.settle(BootTime::now());
     }
 
-    /// Gives up what is certainly not stored. What may be stored goes on until it is known.
+    /// Fails the batches that are certainly not stored. The others continue until their outcome is
+    /// known.
     pub(super) fn give_up_unstored(&mut self, error: &Error, resolved: &mut Vec<Resolved>) {
         let is_unstored = |sent: &mut Sent| {
             !sent.maybe_stored && !matches!(sent.state, SendState::Outstanding(_))
@@ -312,7 +314,7 @@ impl Lane {
     fn stored(&mut self, index: usize, ack: &v1::PartitionAck, resolved: &mut Vec<Resolved>) {
         let is_doubtful = |sent: &Sent| sent.state == SendState::Refused && sent.maybe_stored;
         if self.in_flight.iter().take(index).any(is_doubtful) {
-            // What is in doubt is asked for again, and with it what comes behind it.
+            // An earlier batch is in doubt and will be resent, so resend this one too.
             let sent = &mut self.in_flight[index];
             (sent.state, sent.maybe_stored) = (SendState::Refused, true);
             return;
@@ -339,7 +341,7 @@ impl Lane {
                 error.reason.as_str(),
                 "OUT_OF_ORDER_SEQUENCE" | "SEQUENCE_REUSED" | "FENCED"
             );
-        // The same sequence is never stored twice.
+        // Retrying is safe with idempotence, because a sequence number is never stored twice.
         let retriable = match outcome_unknown {
             true => self.idempotent,
             false => error.retriable || order_broken,
@@ -349,7 +351,7 @@ impl Lane {
         let sent = &mut self.in_flight[index];
         sent.maybe_stored |= outcome_unknown;
         if !sent.maybe_stored {
-            // Leaders store in the order of the sequence.
+            // Leaders store batches in sequence order, so the later ones are not stored either.
             let behind = self.in_flight.range_mut(index + 1..);
             behind.for_each(|sent| sent.maybe_stored = false);
         }
@@ -357,7 +359,8 @@ impl Lane {
         if sequence_lost || (sent.maybe_stored && !retriable) {
             self.repair = Repair::Renew;
         }
-        // Refused at the only attempt, a batch of an unknown producer is certainly not stored.
+        // An `UNKNOWN_PRODUCER` batch that was rejected on its only attempt is certainly not
+        // stored.
         if retriable || (unknown_producer && !sent.maybe_stored) {
             sent.state = SendState::Refused;
             if !order_broken {
@@ -377,7 +380,7 @@ impl Lane {
         resolved.push((sent.ticket, Err(error)));
     }
 
-    /// Whatever is outstanding may be stored, unless a batch before it was refused.
+    /// Marks outstanding batches as possibly stored, unless an earlier batch was rejected.
     fn doubt_outstanding(&mut self) {
         for sent in &mut self.in_flight {
             if matches!(sent.state, SendState::Outstanding(_)) {
@@ -397,7 +400,7 @@ impl Lane {
         self.settle(now);
     }
 
-    /// All is answered: repairs the sequence and goes on in a higher window.
+    /// Repairs the sequence and opens a higher window. No batch may be outstanding.
     fn settle(&mut self, now: BootTime) {
         match std::mem::replace(&mut self.repair, Repair::Resend) {
             Repair::Resend => {}
@@ -418,8 +421,8 @@ impl Lane {
         self.window += 1;
     }
 
-    /// Numbers what is in flight from `front_sequence` on. What may be stored stands before the
-    /// gap that made this necessary, so that its numbers do not change.
+    /// Renumbers the in-flight batches from `front_sequence`. Batches that may be stored precede
+    /// the gap, so their numbers do not change.
     fn renumber(&mut self) {
         let mut sequence = self.front_sequence;
         for index in 0..self.in_flight.len() {
@@ -427,7 +430,7 @@ impl Lane {
             let sent = &mut self.in_flight[index];
             if let Some(producer) = producer.filter(|it| sent.batch.header().producer != Some(*it))
             {
-                assert!(!sent.maybe_stored, "what may be stored is never changed");
+                assert!(!sent.maybe_stored, "a batch that may be stored is never changed");
                 sent.batch = sent.batch.produced_by(producer);
             }
             sequence = sequence_behind(sequence, &sent.batch);
@@ -435,16 +438,16 @@ impl Lane {
         self.next_sequence = sequence;
     }
 
-    /// Resolves what may be stored: it is never sent again.
+    /// Fails the batches that may be stored with `OutcomeUnknown`. They are never resent.
     fn resolve_doubtful(&mut self, cause: &str, resolved: &mut Vec<Resolved>) {
         while self.in_flight.front().is_some_and(|sent| sent.maybe_stored) {
-            let sent = self.in_flight.pop_front().expect("was looked at above");
+            let sent = self.in_flight.pop_front().expect("checked above");
             let error = self.outcome_unknown(&sent.batch, cause);
             resolved.push((sent.ticket, Err(error)));
         }
         assert!(
             self.in_flight.iter().all(|sent| !sent.maybe_stored),
-            "they stand in front"
+            "batches in doubt are at the front"
         );
     }
 
@@ -467,7 +470,7 @@ impl Lane {
     }
 }
 
-/// The sequence number that follows a batch; after the highest comes 0.
+/// The sequence number after a batch. It wraps to 0 after `i32::MAX`.
 fn sequence_behind(sequence: i32, batch: &Batch) -> i32 {
     let next = (i64::from(sequence) + i64::from(batch.header().record_count)) % (1 << 31);
     i32::try_from(next).expect("is below 2^31")

@@ -1,4 +1,4 @@
-//! What only a clock or a long life brings about.
+//! Cases that need a controlled clock or a long-lived producer.
 
 use headwater_record::{BatchBuilder, Compression, Record};
 
@@ -33,7 +33,7 @@ fn draft(records: u32, created: BootTime) -> Draft {
     }
 }
 
-/// Takes batches of one record and sends them as requests 0, 1, ...
+/// Adds single-record batches and sends them as requests 0, 1, ...
 fn lane_with_sent(count: i64) -> Lane {
     with_sent(lane(), count)
 }
@@ -59,7 +59,7 @@ fn refusal(reason: &str, retriable: bool) -> v1::PartitionAck {
     }
 }
 
-/// Everything that is sent from now on, as (base sequence, window).
+/// Sends every ready batch and returns their (base sequence, window) pairs.
 fn send_all(lane: &mut Lane, now: BootTime) -> Vec<(i32, u32)> {
     let mut sent = Vec::new();
     while let Some(batch) = lane.to_send(now) {
@@ -121,13 +121,13 @@ fn what_hangs_on_an_unanswered_batch_is_in_doubt_with_it() {
     assert_eq!(
         send_all(&mut lane, late),
         [(0, 1)],
-        "what was never sent goes on"
+        "the unsent batch is still sent"
     );
     resolved.clear();
     lane.answered(0, v1::PartitionAck::default(), late, &mut resolved);
     assert!(
         resolved.is_empty(),
-        "an answer that comes late changes nothing"
+        "a late response changes nothing"
     );
 }
 
@@ -141,7 +141,7 @@ fn behind_a_refusal_a_lost_connection_leaves_no_doubt() {
     assert_eq!(
         send_all(&mut lane, START),
         [(0, 1), (1, 1)],
-        "they move up in the sequence"
+        "they are renumbered"
     );
 }
 
@@ -174,7 +174,7 @@ fn an_unknown_outcome_is_tried_again_under_the_same_sequence() {
     assert_eq!(send_all(&mut lane, until), [(0, 1), (1, 1), (2, 1)]);
     assert!(
         resolved.is_empty(),
-        "what is stored behind a doubt is asked for again"
+        "a stored batch after one in doubt is resent"
     );
     for request_seq in 1000..1003 {
         let stored = v1::PartitionAck::default();
@@ -213,7 +213,7 @@ fn behind_a_refusal_nothing_is_in_doubt_in_whatever_order_the_answers_come() {
     lane.answered(0, refusal("TIMESTAMP_AHEAD", false), START, &mut resolved);
     assert_eq!(reasons(&resolved), ["TIMESTAMP_AHEAD"]);
     let until = lane.paused_until(START).expect("it pauses");
-    assert_eq!(send_all(&mut lane, until), [(0, 1)], "it moves up");
+    assert_eq!(send_all(&mut lane, until), [(0, 1)], "it is renumbered");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What the driver does when a partition's leader is not where it was.
+//! The driver's handling of leader changes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,8 @@ use crate::limits;
 use crate::task::Task;
 
 impl Driver {
-    /// After such an answer another broker may lead the lane's partition.
+    /// Applies the leader hint of an error, or schedules a lookup if the error suggests a leader
+    /// change.
     pub(super) fn doubt_leader_after(&mut self, lane: usize, error: &v1::Error) {
         match Error::from(error.clone()).leader() {
             Some(leader) => self.accumulator.learn_leader(lane, leader),
@@ -26,7 +27,7 @@ impl Driver {
         }
     }
 
-    /// Asks other brokers who leads, for as long as a leader cannot be reached.
+    /// Keeps looking up leaders while one is unknown or unreachable.
     pub(super) fn search_leaders(&mut self, now: BootTime) {
         let is_lost = |driver: &Driver| {
             driver
@@ -51,7 +52,8 @@ impl Driver {
         }
     }
 
-    /// The answer may be that partitions have new leaders. Nobody waits for a silent one then.
+    /// Handles a finished lookup. Disconnects from a silent broker if its partitions have a new
+    /// leader or a direct route.
     pub(super) fn searched(&mut self) {
         self.leader_search = None;
         self.is_leader_unknown = false;
@@ -62,13 +64,13 @@ impl Driver {
             let is_deposed = |lane: &usize| self.accumulator.leader(*lane) != *leader;
             let is_silent = self.links[link].silent_for(now) > limits::LEADER_SILENCE;
             if is_silent && (has_shortcut || self.lanes_on(link).iter().any(is_deposed)) {
-                tracing::warn!("a broker does not answer, and another one leads");
+                tracing::warn!("a broker is not responding and another one is now the leader");
                 self.disconnect(link, Some(Duration::ZERO));
             }
         }
     }
 
-    /// Looks no more for brokers to which no lane sends.
+    /// Closes unreachable links that no partition uses.
     fn leave_unused(&mut self, now: BootTime) {
         for link in 0..self.links.len() {
             if self.links[link].is_lost(&self.brokers, now) && self.lanes_on(link).is_empty() {

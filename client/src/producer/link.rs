@@ -1,4 +1,4 @@
-//! The way to one broker: its produce stream, and what is unanswered there.
+//! The producer's connection to one broker: its produce stream and outstanding requests.
 
 use std::collections::HashMap;
 use std::pin::Pin;
@@ -19,24 +19,24 @@ use crate::task::Task;
 pub(super) struct Link {
     leader: Leader,
     connection: Connection,
-    /// Lane of every unanswered request.
+    /// Maps each outstanding request to its sender's index.
     routes: HashMap<i64, usize>,
-    /// When the broker last answered, or had nothing to answer.
+    /// The last time the broker responded, or had no outstanding requests.
     progress: BootTime,
     backoff: Backoff,
-    /// It takes nothing more before the next answer.
+    /// Out of credit until the next acknowledgement.
     pub(super) is_full: bool,
 }
 
 #[derive(Debug)]
 enum Connection {
-    /// Not needed yet, or not any more.
+    /// No stream is needed at the moment.
     Idle,
     Opening(Task<Result<ProduceStream, Error>>),
     Open(ProduceStream),
 }
 
-/// What has come of a link.
+/// An event of a link.
 #[derive(Debug)]
 pub(super) enum News {
     Opened(Result<ProduceStream, Error>),
@@ -59,7 +59,6 @@ impl Link {
         &self.leader
     }
 
-    /// The stream, if there is one.
     pub(super) fn stream(&mut self) -> Option<&mut ProduceStream> {
         match &mut self.connection {
             Connection::Open(stream) => Some(stream),
@@ -71,32 +70,31 @@ impl Link {
         matches!(self.connection, Connection::Idle)
     }
 
-    /// Whether it could take a batch now.
+    /// Whether the link can accept a batch now.
     pub(super) fn has_room(&self) -> bool {
         matches!(self.connection, Connection::Open(_)) && !self.is_full
     }
 
-    /// Opens a stream after `pause`, and tries again until there is one.
+    /// Opens a stream after `pause`, retrying until it succeeds.
     pub(super) fn open(&mut self, brokers: &Brokers, acks: Acks, pause: Duration) {
         let (brokers, leader) = (brokers.clone(), self.leader.clone());
         let open = ProduceStream::open(brokers, leader, acks, pause, self.backoff);
         self.connection = Connection::Opening(Task::spawn(open));
     }
 
-    /// The stream that was opened.
     pub(super) fn opened(&mut self, stream: ProduceStream) {
         self.progress = BootTime::now();
         self.connection = Connection::Open(stream);
     }
 
-    /// Leaves the stream with all that is unanswered. Returns the pause before another one.
+    /// Drops the stream and its outstanding requests. Returns the backoff before the next one.
     pub(super) fn close(&mut self) -> Duration {
         self.routes.clear();
         self.connection = Connection::Idle;
         self.backoff.next_pause()
     }
 
-    /// A lane has sent a request.
+    /// Records an outstanding request.
     pub(super) fn sent(&mut self, request_seq: i64, lane: usize, now: BootTime) {
         if self.routes.is_empty() {
             self.progress = now;
@@ -104,18 +102,18 @@ impl Link {
         self.routes.insert(request_seq, lane);
     }
 
-    /// The broker has answered something.
+    /// Records that the broker has responded.
     pub(super) fn heard(&mut self, now: BootTime) {
         self.progress = now;
         self.backoff.reset();
     }
 
-    /// The lane whose request was answered.
+    /// Removes an outstanding request and returns its sender's index.
     pub(super) fn answered(&mut self, request_seq: i64) -> Option<usize> {
         self.routes.remove(&request_seq)
     }
 
-    /// How long the broker has owed answers.
+    /// The time without progress while requests are outstanding.
     pub(super) fn silent_for(&self, now: BootTime) -> Duration {
         match self.routes.is_empty() {
             true => Duration::ZERO,
@@ -123,19 +121,18 @@ impl Link {
         }
     }
 
-    /// Whether its broker cannot be reached, so that another one may lead by now.
+    /// Whether the broker seems unreachable, so that leadership may have moved.
     pub(super) fn is_lost(&self, brokers: &Brokers, now: BootTime) -> bool {
         let is_opening = matches!(self.connection, Connection::Opening(_));
         (is_opening || self.silent_for(now) > limits::LEADER_SILENCE)
             && (self.leader.is_some() || brokers.are_several())
     }
 
-    /// The pause before the next stream, once a draining stream has all its answers.
+    /// Returns the delay before the next stream once a draining stream has no outstanding requests.
     pub(super) fn drained(&mut self) -> Option<Duration> {
         self.stream()?.drained()
     }
 
-    /// What comes next.
     pub(super) fn poll_news(&mut self, context: &mut Context<'_>) -> Poll<News> {
         match &mut self.connection {
             Connection::Idle => Poll::Pending,

@@ -1,4 +1,4 @@
-//! Sending records.
+//! The producer.
 
 mod accumulator;
 mod config;
@@ -29,9 +29,31 @@ use crate::config::ClientConfig;
 use crate::error::Error;
 use crate::record::ProducerRecord;
 
-/// Sends records: batched, compressed, pipelined, retried in order, idempotent. Cheap to clone;
-/// all clones share one buffer, and one stream to each broker. When the last is dropped, what was handed in is
-/// still sent in the background while the runtime lives; [`close`](Producer::close) waits for it.
+/// Sends records to topics.
+///
+/// Records are batched per partition, optionally compressed, and pipelined. By default the producer
+/// is idempotent: retries neither duplicate nor reorder records.
+///
+/// Created by [`Client::producer`](crate::Client::producer). It is cheap to clone; all clones share
+/// one buffer and one stream to each broker. After the last clone is dropped, buffered records are
+/// still sent in the background for as long as the runtime lives. Call [`close`](Producer::close)
+/// to wait for them.
+///
+/// # Examples
+///
+/// ```no_run
+/// use headwater_client::{ProducerConfig, ProducerRecord};
+///
+/// # async fn example(client: headwater_client::Client) -> Result<(), headwater_client::Error> {
+/// let producer = client.producer(ProducerConfig::new())?;
+/// let record = ProducerRecord::new("orders", "3 apples").key("customer-7");
+/// let delivery = producer.send(record).await?; // the record is buffered
+/// let metadata = delivery.await?; // the record is acknowledged
+/// println!("partition {}, offset {:?}", metadata.partition, metadata.offset);
+/// producer.close().await?;
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone, Debug)]
 pub struct Producer {
     inner: Arc<Inner>,
@@ -67,14 +89,16 @@ impl Producer {
         })
     }
 
-    /// Hands a record over. Waits while too much is unacknowledged (back-pressure); the returned
-    /// [`Delivery`] resolves when the broker has acknowledged the record. It may be dropped: the
-    /// record is sent all the same, and [`flush`](Producer::flush) reports failures.
+    /// Adds a record to the producer's buffer, waiting while the buffer is full.
+    ///
+    /// The returned [`Delivery`] resolves when the broker acknowledges the record. Dropping it does
+    /// not cancel the send; [`flush`](Producer::flush) then reports any failure.
     ///
     /// # Errors
     ///
-    /// What is known at once: the topic or partition does not exist, the record is too large,
-    /// the producer is closed.
+    /// Returns the errors that are known before sending: the topic or partition does not exist, the
+    /// record is too large, or the producer is closed. Later failures are returned by the
+    /// [`Delivery`].
     pub async fn send(&self, record: ProducerRecord) -> Result<Delivery, Error> {
         let ProducerRecord {
             topic,
@@ -100,12 +124,14 @@ impl Producer {
         .await
     }
 
-    /// Hands a finished batch over, for those who build their own. If the producer is idempotent
-    /// the batch gets its identity and sequence (its checksum is computed again).
+    /// Sends a prebuilt batch to one partition.
+    ///
+    /// If the producer is idempotent, it stamps the batch with its producer id and sequence number
+    /// and recomputes the checksum.
     ///
     /// # Errors
     ///
-    /// As [`send`](Producer::send).
+    /// The same as for [`send`](Producer::send).
     pub async fn send_batch(
         &self,
         topic: &str,
@@ -119,33 +145,34 @@ impl Producer {
         self.hand_over(&topic, permit, push).await
     }
 
-    /// Sends what is waiting and returns when everything handed in before has an outcome.
+    /// Sends all buffered records immediately, and waits until each record submitted before this
+    /// call is acknowledged or has failed.
     ///
     /// # Errors
     ///
-    /// The first failure of any batch since the last flush.
+    /// Returns the first failure of any batch since the previous flush.
     pub async fn flush(&self) -> Result<(), Error> {
         let accumulator = &self.inner.accumulator;
         let mut outcome = Ok(());
         for delivery in accumulator.start_flush() {
             outcome = outcome.and(delivery.await.map(drop));
         }
-        // The accumulator also remembers failures of batches that were resolved before.
+        // The accumulator also remembers failures of batches that completed earlier.
         accumulator.take_failure().map_or(outcome, Err)
     }
 
-    /// Flushes and ends the stream; all clones refuse records from now on.
+    /// Flushes the producer and closes it. All clones reject further records.
     ///
     /// # Errors
     ///
-    /// As [`flush`](Producer::flush).
+    /// The same as for [`flush`](Producer::flush).
     pub async fn close(self) -> Result<(), Error> {
         self.inner.accumulator.close(Error::Closed);
         self.flush().await
     }
 
-    /// Pushes, and looks the topic up first if it has to be. On success what was reserved stays
-    /// so until the batch is resolved.
+    /// Calls `push`, looking up the topic first if necessary. On success, the reserved bytes stay
+    /// reserved until the batch is resolved.
     async fn hand_over<T>(
         &self,
         topic: &Arc<str>,
@@ -165,7 +192,7 @@ impl Producer {
                     return Ok(delivery);
                 }
                 Err(PushError::UnknownTopic) => {}
-                // It may have been added since the topic was last looked up.
+                // The partition may have been added since the last lookup.
                 Err(PushError::Refused(Error::NoSuchPartition { .. })) if !looked_up => {}
                 Err(PushError::Refused(error)) => return Err(error),
             }

@@ -1,4 +1,4 @@
-//! Batches that were not yet sent, by partition.
+//! Unsent batches, by partition.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,14 +10,14 @@ use super::delivery::Outcome;
 use crate::brokers::Leader;
 use crate::clock::BootTime;
 
-/// Most that the encoding adds to key, value and headers of a record, apart from what each header
-/// adds: three lengths, two deltas, a count and attributes.
+/// Maximum encoding overhead of a record, excluding that of its headers: three lengths, two deltas,
+/// a count and the attributes.
 const RECORD_OVERHEAD_BYTES: usize = 48;
 
-/// Most that the encoding adds to a header: two lengths.
+/// Maximum encoding overhead of a header: two lengths.
 const HEADER_OVERHEAD_BYTES: usize = 10;
 
-/// What waits for one partition.
+/// The unsent batches of one partition.
 #[derive(Debug)]
 pub(super) struct Queue {
     pub(super) topic: Arc<str>,
@@ -26,7 +26,7 @@ pub(super) struct Queue {
     pub(super) open: Option<OpenBatch>,
 }
 
-/// A batch that takes more records.
+/// A batch that still accepts records.
 #[derive(Debug)]
 pub(super) struct OpenBatch {
     pub(super) ticket: Ticket,
@@ -34,7 +34,7 @@ pub(super) struct OpenBatch {
     pub(super) created: BootTime,
 }
 
-/// A batch that was not yet sent.
+/// A closed batch that has not been sent yet.
 #[derive(Debug)]
 pub(super) struct Draft {
     pub(super) ticket: Ticket,
@@ -42,14 +42,15 @@ pub(super) struct Draft {
     pub(super) created: BootTime,
 }
 
-/// What was handed in.
+/// Individual records, or a batch built by the caller.
 #[derive(Debug)]
 pub(super) enum Content {
     Records(BatchBuilder),
     Batch(Batch),
 }
 
-/// What is owed to the callers whose records are in a batch. It ends in `Accumulator::resolve`.
+/// The obligation to complete a batch's deliveries and release its buffer space.
+/// `Accumulator::resolve` consumes it.
 #[derive(Debug)]
 #[must_use = "callers wait for the outcome"]
 pub(super) struct Ticket {
@@ -58,26 +59,26 @@ pub(super) struct Ticket {
     pub(super) outcome: oneshot::Sender<Outcome>,
 }
 
-/// What is known of a topic.
+/// Cached metadata and queues of a topic.
 #[derive(Debug)]
 pub(super) struct TopicState {
     /// `namespace/name`.
     pub(super) full_name: Arc<str>,
     pub(super) partitions: u32,
     pub(super) batch_bytes_max: usize,
-    /// By partition, as last heard.
+    /// The last known leaders, indexed by partition.
     pub(super) leaders: Vec<Leader>,
-    /// Its metadata was right when last heard of.
+    /// False once an error suggests that the metadata is stale.
     pub(super) fresh: bool,
-    /// By partition: the queue of those that were written to.
+    /// The queue index of each partition that has been written to.
     pub(super) queues: Vec<Option<usize>>,
-    /// Where records without a key go until the open batch there is closed.
+    /// The partition for records without a key, until its open batch is closed.
     pub(super) sticky: u32,
 }
 
 impl TopicState {
-    /// The partition for a record without a key: as before while it fits a batch there, else the
-    /// next one. So every batch is large, and all partitions get as many batches.
+    /// Sticky partitioner for records without a key: keeps the current partition while the record
+    /// fits its open batch, then moves to the next. Batches stay large and are spread evenly.
     pub(super) fn stick(&mut self, queues: &[Queue], has_room: impl Fn(&OpenBatch) -> bool) -> u32 {
         let queue = *self.queue_mut(self.sticky);
         let open = queue.and_then(|queue| queues[queue].open.as_ref());
@@ -87,7 +88,7 @@ impl TopicState {
         self.sticky
     }
 
-    /// The place of a partition's queue.
+    /// The slot that holds a partition's queue index.
     pub(super) fn queue_mut(&mut self, partition: u32) -> &mut Option<usize> {
         let index = partition as usize;
         if self.queues.len() <= index {
@@ -98,7 +99,7 @@ impl TopicState {
 }
 
 impl Queue {
-    /// The open batch takes no more.
+    /// Closes the open batch, if any.
     pub(super) fn close(&mut self) {
         self.closed.extend(self.open.take().map(|open| Draft {
             ticket: open.ticket,
@@ -108,7 +109,7 @@ impl Queue {
     }
 }
 
-/// Upper bound of what a record takes in a batch, in bytes before compression.
+/// Upper bound of a record's encoded size, before compression.
 pub(super) fn encoded_size_max(record: &Record) -> usize {
     let bytes = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, |bytes| bytes.len());
     let headers = record.headers.iter();

@@ -1,4 +1,4 @@
-//! One produce stream: its credit, and the task that drains its answers.
+//! One produce stream: its flow-control credit, and the task that reads its responses.
 
 use std::pin::pin;
 use std::task::{Context, Poll};
@@ -19,20 +19,20 @@ use crate::error::Error;
 use crate::task::Task;
 use crate::transport::Transport;
 
-/// Answers that are received and not yet handled, at most. They are small and handled at once.
+/// Capacity of the event channel. Events are small and handled promptly.
 const EVENTS_MAX: usize = 256;
 
-/// The call behind it.
+/// Path of the gRPC method.
 const PRODUCE_STREAM: &str = "/headwater.v1.ProducerService/ProduceStream";
 
-/// What the broker says on a stream.
+/// An event on a produce stream.
 #[derive(Debug)]
 pub(super) enum Event {
     /// Outcomes of batches.
     Acks(v1::ProduceStreamAcks),
-    /// The broker is about to stop: finish what is outstanding, then connect again after this.
+    /// The broker is shutting down: wait for outstanding batches, then reconnect after this delay.
     Draining(Duration),
-    /// The stream goes through another broker, and the leader now answers at its own address.
+    /// The stream is forwarded through another broker, and the leader is now reachable directly.
     Shortcut,
     /// The stream has ended.
     Ended(Error),
@@ -44,22 +44,21 @@ pub(super) struct ProduceStream {
     /// Unbounded, but never holds more than the credit.
     requests: mpsc::UnboundedSender<v1::ProduceStreamRequest>,
     events: mpsc::Receiver<Event>,
-    /// Bytes that may be unacknowledged.
+    /// Maximum unacknowledged bytes.
     credit_bytes: i64,
-    /// Bytes that are. `outstanding_bytes <= credit_bytes`, or it is a single batch.
+    /// Unacknowledged bytes. At most `credit_bytes`, unless they are a single batch.
     outstanding_bytes: i64,
-    /// Set when the stream is to be replaced: nothing more is sent.
+    /// The reconnect delay, set when the stream is about to be replaced. Nothing more is sent.
     draining: Option<Duration>,
     /// A direct stream to the leader will replace it.
     pub(super) has_shortcut: bool,
-    /// Answers have to be taken from the connection as they come, or their small frames use up
-    /// h2's budget for unread ones.
+    /// Reads responses as they arrive. Otherwise their small frames would exhaust h2's budget for
+    /// unread frames.
     _drain: Task<()>,
 }
 
 impl ProduceStream {
-    /// Opens a stream to a leader, trying again after transient failures, the first time after
-    /// `pause`.
+    /// Opens a stream to a leader after `pause`, retrying transient failures.
     pub(super) async fn open(
         brokers: Brokers,
         leader: Leader,
@@ -77,7 +76,7 @@ impl ProduceStream {
                 () = shortcut() => continue,
             };
             match opened {
-                // The connection has broken meanwhile, and leads to somebody else.
+                // The connection broke in the meantime and now leads to another broker.
                 Ok(_) if !brokers.is_to(&transport, leader.as_deref()) => {}
                 Err(error) if error.is_transient() => {
                     tracing::debug!(%error, "no produce stream yet");
@@ -101,7 +100,7 @@ impl ProduceStream {
         let open = v1::ProduceStreamRequest {
             message: Some(Request::Open(open)),
         };
-        requests.send(open).expect("the receiver is at hand");
+        requests.send(open).expect("the receiver is still alive");
         let (mut answers, opened) = transport
             .opening(async {
                 let receiver = UnboundedReceiverStream::new(receiver);
@@ -142,45 +141,45 @@ impl ProduceStream {
         })
     }
 
-    /// What the broker says next.
+    /// Polls for the next event.
     pub(super) fn poll_event(&mut self, context: &mut Context<'_>) -> Poll<Event> {
         let event = self.events.poll_recv(context);
         event.map(|event| event.unwrap_or(Event::Ended(Error::Closed)))
     }
 
-    /// The next event if it is there already.
+    /// Returns the next event if one is ready.
     pub(super) fn try_next_event(&mut self) -> Option<Event> {
         self.events.try_recv().ok()
     }
 
-    /// Whether a batch of so many bytes may be sent now.
+    /// Whether a batch of this size may be sent now.
     pub(super) fn has_credit(&self, bytes: usize) -> bool {
         let fits = self.outstanding_bytes.saturating_add(wire_size(bytes)) <= self.credit_bytes;
         self.draining.is_none() && (fits || self.outstanding_bytes == 0)
     }
 
-    /// Sends a batch that there is credit for.
+    /// Sends a batch. The caller must have checked `has_credit`.
     pub(super) fn send(&mut self, batch: v1::ProduceStreamBatch) {
         let bytes = batch.batch.len();
         assert!(self.has_credit(bytes));
         self.outstanding_bytes += wire_size(bytes);
-        // If the stream has ended, an event says so and all that is outstanding is sent again.
+        // If the stream has ended, an event reports it and the outstanding batches are resent.
         let _ = self.requests.send(v1::ProduceStreamRequest {
             message: Some(Request::Batch(batch)),
         });
     }
 
-    /// The broker gives credit back.
+    /// Adds back the credit that the broker has returned.
     pub(super) fn credit(&mut self, bytes: i64) {
         self.outstanding_bytes = self.outstanding_bytes.saturating_sub(bytes.max(0)).max(0);
     }
 
-    /// Sends nothing more. The next stream opens `pause` after the last answer.
+    /// Stops sending. The next stream opens `pause` after the last acknowledgement.
     pub(super) fn drain(&mut self, pause: Duration) {
         self.draining = Some(pause);
     }
 
-    /// The pause before the next stream, once a draining stream has all its answers.
+    /// Returns the delay before the next stream once a draining stream has no outstanding batches.
     pub(super) fn drained(&self) -> Option<Duration> {
         self.draining.filter(|_| self.outstanding_bytes == 0)
     }

@@ -1,4 +1,4 @@
-//! How many partitions topics have, and who leads them.
+//! Metadata lookups of the producer: partition counts and leaders.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ impl FoundTopic {
     }
 }
 
-/// Looks a topic up, trying again for as long as a record may wait.
+/// Looks up a topic, retrying transient failures until the delivery timeout.
 pub(super) async fn look_up(
     brokers: &Brokers,
     mut backoff: Backoff,
@@ -64,8 +64,8 @@ async fn look_up_once(
     Ok(())
 }
 
-/// Looks all known topics up again, to see partitions that were added and leaders that are new. What
-/// cannot be looked up stays as it is.
+/// Refreshes all known topics, to detect new partitions and leaders. Topics that fail keep their
+/// cached metadata.
 pub(super) async fn refresh(brokers: Brokers, accumulator: Arc<Accumulator>) {
     let admin = Admin::new(brokers);
     for topics in accumulator.topics().chunks(limits::TOPICS_MAX) {
@@ -73,7 +73,7 @@ pub(super) async fn refresh(brokers: Brokers, accumulator: Arc<Accumulator>) {
         let metadata = match admin.metadata(&full_names).await {
             Ok(metadata) => metadata,
             Err(error) => {
-                tracing::debug!(%error, "topics were not looked up again");
+                tracing::debug!(%error, "cannot refresh topic metadata");
                 return;
             }
         };

@@ -1,4 +1,4 @@
-//! Clients of a cluster whose partitions have their leaders on several brokers.
+//! Clients of a cluster whose partition leaders are spread over several brokers.
 
 use std::time::Duration;
 
@@ -42,7 +42,7 @@ async fn stored(deliveries: Vec<Delivery>) {
     }
 }
 
-/// Each partition has exactly these records, in order.
+/// Asserts that each partition holds exactly `count` records, in order.
 fn check(fake: &Fake, count: usize) {
     let expected: Vec<_> = (0..count).map(|index| index.to_string()).collect();
     for partition in 0..PARTITIONS {
@@ -79,7 +79,7 @@ async fn records_go_to_the_leaders_of_their_partitions() {
     assert_eq!(state.next_stream, 3, "one for each broker");
 }
 
-/// As through one forwarded port: the addresses of the leaders lead nowhere, or to another broker.
+/// As behind one forwarded port: the leaders' addresses are unreachable or lead to another broker.
 #[tokio::test]
 async fn leaders_out_of_reach_are_served_through_the_first_broker() {
     let brokers = cluster().await;
@@ -148,7 +148,7 @@ async fn what_a_dead_leader_has_not_answered_is_stored_once_by_the_next() {
     first.until("all have arrived", all).await;
     second.stop().await;
     first.hold_acks(false);
-    // The others notice a while later.
+    // The other brokers notice only later.
     first
         .until("somebody asks who leads", |state| {
             state.metadata_requests > 2
@@ -391,7 +391,7 @@ async fn a_consumer_without_a_leader_does_not_wait_for_a_frozen_broker() {
 async fn a_producer_gets_its_id_while_the_first_broker_is_frozen() {
     let [first, _second, third] = cluster().await;
     let producer = producer(&patient_client(&first));
-    // The producer looks the topic up, and sends nothing.
+    // The producer looks up the topic but sends nothing.
     let record = ProducerRecord::new("t", "").partition(PARTITIONS as u32);
     assert!(producer.send(record).await.is_err());
     first.freeze().await;

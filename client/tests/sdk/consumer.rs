@@ -1,4 +1,4 @@
-//! The consumer against a broker that ends streams, loses records and grows.
+//! The consumer against a broker that ends streams, loses records and adds partitions.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -14,7 +14,8 @@ use tonic::{Code, Status};
 
 use crate::fake::Fake;
 
-/// Appends batches of three records, `p/offset`, stamped with their offset as time.
+/// Appends batches of three records with the value `p/offset` and a timestamp derived from the
+/// offset.
 async fn fill(client: &Client, partition: u32, batches: u64) {
     let first = client
         .append("t", partition, None, vec![record(partition, 0)])
@@ -44,7 +45,7 @@ fn record(partition: u32, offset: u64) -> Record {
     }
 }
 
-/// Appends batches of one record of zeros, which take next to nothing until they are opened.
+/// Appends single-record batches of zeros, which are tiny until decompressed.
 async fn fill_with_zeros(client: &Client, partition: u32, sizes: &[usize]) {
     let config = ProducerConfig::new().compression(Compression::Zstd);
     let producer = client.producer(config.batch_bytes_max(1)).expect("valid");
@@ -380,7 +381,7 @@ async fn dropped_calls_do_not_put_off_the_next_stream() {
     let mut consumer = builder.build().await.expect("built");
     fake.shared.draining.send_replace(true);
     let impatient = async {
-        // Less than a draining broker asks to wait.
+        // Shorter than the reconnect delay that a draining broker requests.
         while timeout(Duration::from_millis(20), consumer.next_batch())
             .await
             .is_err()

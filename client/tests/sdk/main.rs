@@ -1,4 +1,4 @@
-//! The client against brokers in memory.
+//! Tests of the SDK against in-memory brokers.
 
 mod cluster;
 mod consumer;

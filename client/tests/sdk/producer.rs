@@ -1,4 +1,4 @@
-//! The producer against a broker that refuses, cuts and stalls.
+//! The producer against a broker that rejects batches, drops streams and stalls.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::fake::{self, Fake, Fault};
 
-/// Every record is a batch of its own, so that faults hit single records.
+/// One record per batch, so that each fault hits a single record.
 fn one_by_one() -> ProducerConfig {
     ProducerConfig::new().batch_bytes_max(1)
 }
@@ -36,7 +36,7 @@ async fn send_one(producer: &Producer, value: &str) -> Result<RecordMetadata, Er
     deliveries.into_iter().next().expect("one").await
 }
 
-/// Sends records through faults; returns the broken-off reasons, `""` for a success.
+/// Sends `count` records and returns each one's error reason, or `""` on success.
 async fn reasons(fake: &Fake, config: ProducerConfig, count: usize) -> Vec<String> {
     let producer = fake.client().producer(config).expect("valid");
     let deliveries = send_all(&producer, &names(count)).await;
@@ -211,7 +211,7 @@ async fn a_replaced_producer_does_not_take_its_name_back_by_renewing_its_identit
     let record = ProducerRecord::new("t", "elsewhere").partition(1);
     let delivery = new.send(record).await.expect("it is taken");
     delivery.await.expect("it is stored");
-    // Partition 0 knows neither of them, and so cannot fence the old one.
+    // Partition 0 knows neither producer, so it cannot fence the old one.
     fake.state().topics.get_mut("default/t").expect("exists")[0]
         .producers
         .clear();
@@ -244,7 +244,7 @@ async fn the_credit_is_never_exceeded() {
     let config = ProducerConfig::new().batch_bytes_max(3000);
     let producer = fake.client().producer(config).expect("valid");
     for index in 0..500_usize {
-        // One batch is larger than the credit: it goes alone.
+        // One batch exceeds the credit and is sent alone.
         let size = if index == 250 {
             20_000
         } else {
@@ -273,7 +273,7 @@ async fn no_more_batches_are_on_their_way_than_the_leader_remembers() {
     fake.hold_acks(true);
     let producer = fake.client().producer(one_by_one()).expect("valid");
     let deliveries = send_all(&producer, &names(100)).await;
-    fake.until("the lane is full", |state| state.arrivals.len() >= 16)
+    fake.until("the in-flight limit is reached", |state| state.arrivals.len() >= 16)
         .await;
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert_eq!(fake.state().arrivals.len(), 16);
@@ -590,7 +590,7 @@ async fn a_conditional_append_happens_only_at_its_offset() {
         .append("t", 0, Some(0), records())
         .await
         .expect_err("it is not");
-    let broker = error.broker().expect("the broker's word");
+    let broker = error.broker().expect("a broker error");
     assert_eq!(broker.reason, "OFFSET_MISMATCH");
     assert_eq!(broker.metadata["actual_offset"], "1");
 }
@@ -602,7 +602,7 @@ async fn nothing_behind_a_failure_is_stored_if_the_producer_stops_there() {
     fake.set_faults([Fault::None, fatal("TIMESTAMP_AHEAD")]);
     let config = one_by_one().stop_on_failure(true);
     let producer = fake.client().producer(config).expect("valid");
-    // More than are in flight at once.
+    // More than the in-flight limit.
     let deliveries = send_all(&producer, &names(40)).await;
     fake.until("some have arrived", |state| state.arrivals.len() == 16)
         .await;
@@ -621,8 +621,7 @@ async fn nothing_behind_a_failure_is_stored_if_the_producer_stops_there() {
     assert!(error.to_string().contains("TIMESTAMP_AHEAD"), "{error}");
 }
 
-/// Random faults with a producer that stops at the first failure: each partition holds its records
-/// from the start, without a gap.
+/// Random faults with `stop_on_failure`: each partition holds a prefix of its records.
 #[tokio::test]
 async fn a_producer_that_stops_leaves_no_gaps() {
     for seed in [20_130_101, rand::random()] {
@@ -670,8 +669,8 @@ async fn a_producer_that_stops_leaves_no_gaps() {
     }
 }
 
-/// Random faults: whatever was acknowledged is stored once and in order, and so is all else that
-/// was stored.
+/// Random faults: every acknowledged record is stored, and everything stored is there once and in
+/// order.
 #[expect(clippy::print_stdout, reason = "a failure needs its seed")]
 async fn storm(seed: u64) {
     println!("seed {seed}");

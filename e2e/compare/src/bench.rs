@@ -1,4 +1,5 @@
-//! Runs scenarios: all subjects in turns, A B A B, on servers that are started and warmed once.
+//! Runs scenarios with the subjects interleaved (A B A B), on servers that are started and warmed
+//! up once.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -14,8 +15,9 @@ use crate::systems::{Bulk, Class, Paced, Records, System, Told, Who};
 use crate::tools::Tools;
 use crate::work::{BULK, Floor, Work};
 
-/// Which part of a load a system gets: what a record costs does not depend on how many there are, and a run would take
-/// minutes. NATS has no batches, and syncs each message by itself.
+/// Returns the factor by which a system's load is reduced. The cost per record does not depend on
+/// the count, and a full run would take minutes on NATS, which has no batches and syncs each
+/// message separately.
 fn share(who: Who, class: Class, work: Work) -> u64 {
     match (who, class, work) {
         (_, _, Work::Paced(_)) => 1,
@@ -25,13 +27,13 @@ fn share(who: Who, class: Class, work: Work) -> u64 {
     }
 }
 
-/// Time for servers to come to rest before their memory counts.
+/// Time for servers to become idle before their memory is measured.
 const REST: Duration = Duration::from_secs(3);
 
-/// How often a floor is measured in a row.
+/// Number of consecutive measurements of a floor.
 const FLOOR_TRIES: usize = 3;
 
-/// What goes through a server before anything counts: 2 GB.
+/// The warm-up load: 2 GB.
 const WARM_UP: Bulk = Bulk {
     records: Records {
         count: 2_000_000,
@@ -40,33 +42,33 @@ const WARM_UP: Bulk = Bulk {
     ..BULK
 };
 
-/// How much is done.
+/// The size of a benchmark run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Effort {
-    /// Runs of each subject.
+    /// Number of runs per subject.
     pub(crate) runs: usize,
-    /// Times 2 GB through the JVM, before anything counts.
+    /// Number of 2 GB warm-up runs for the JVM.
     pub(crate) jvm_warm_up_runs: usize,
     /// All counts and durations are divided by this.
     pub(crate) divisor: u64,
 }
 
-/// All servers.
+/// The servers of all systems, and the settings of the benchmark.
 pub(crate) struct Bench {
     pub(crate) effort: Effort,
-    /// The program with the floors, unless they are left out.
+    /// Path of `headwater-floor`, unless the floors are skipped.
     floors: Option<PathBuf>,
     servers: Vec<Server>,
     tools: Tools,
     topics: u64,
 }
 
-/// A server that stays for the whole run, unless it fails.
+/// A server that is reused for the whole benchmark, unless it fails.
 struct Server {
     who: Who,
-    /// Those that it has.
+    /// The durability classes that this server supports.
     classes: &'static [Class],
-    /// None after a failure, until it is asked for again.
+    /// `None` after a failure, until the server is needed again.
     system: Option<Box<dyn System>>,
     is_warm: bool,
     /// Resident memory just after the start.
@@ -84,7 +86,7 @@ impl Server {
         }
     }
 
-    /// The system, started if it does not run.
+    /// Returns the system, starting it if necessary.
     fn started(&mut self, tools: &Tools) -> Result<&mut dyn System> {
         let system = match self.system.take() {
             Some(system) => system,
@@ -98,7 +100,7 @@ impl Server {
 }
 
 impl Bench {
-    /// Starts everything. What does not start is tried again when it is measured.
+    /// Starts the single-node servers. One that fails to start is retried when it is measured.
     pub(crate) fn start(effort: Effort, floors: Option<PathBuf>) -> Result<Bench> {
         let mut bench = Bench {
             effort,
@@ -114,11 +116,11 @@ impl Bench {
             topics: 0,
             tools: Tools::fetch()?,
         };
-        // Clusters start when they are needed, not to be in the way of others.
+        // Clusters start on demand, so that they do not disturb other measurements.
         let alone = |server: &&mut Server| server.classes != [Class::Replicated];
         for server in bench.servers.iter_mut().filter(alone) {
             if let Err(error) = caught(|| server.started(&bench.tools).map(drop)) {
-                say(format_args!("{:?} does not start: {error:#}", server.who));
+                say(format_args!("{:?} failed to start: {error:#}", server.who));
             }
         }
         std::thread::sleep(REST);
@@ -130,8 +132,8 @@ impl Bench {
         Ok(bench)
     }
 
-    /// A system that runs and is warm: a JVM needs gigabytes until it has compiled what it does; the others one run, and a
-    /// server that syncs each message none.
+    /// Returns a running, warmed-up system. A JVM needs gigabytes of traffic to JIT-compile its hot
+    /// paths, the others need one run, and a server that syncs each message needs none.
     fn warm(&mut self, who: Who, class: Class) -> Result<&mut dyn System> {
         let runs = match (who, class) {
             (Who::Nats, Class::Fsynced) => 0,
@@ -154,7 +156,7 @@ impl Bench {
         self.started(who, class)
     }
 
-    /// A system that runs.
+    /// Returns the system, starting it if necessary.
     pub(crate) fn started(&mut self, who: Who, class: Class) -> Result<&mut dyn System> {
         server(&mut self.servers, who, class).started(&self.tools)
     }
@@ -168,7 +170,7 @@ impl Bench {
         format!("compare-{}", self.topics)
     }
 
-    /// Measures one load on every system of the classes, and the floors.
+    /// Measures one load on every system in `classes`, and on the floors.
     pub(crate) fn run_load(
         &mut self,
         work: Work,
@@ -182,7 +184,7 @@ impl Bench {
             .collect();
         for (who, class) in &subjects {
             if let Err(error) = caught(|| self.warm(*who, *class).map(drop)) {
-                say(format_args!("{who:?} does not become warm: {error:#}"));
+                say(format_args!("{who:?} failed to warm up: {error:#}"));
                 self.server(*who, *class).system = None;
             }
         }
@@ -204,7 +206,7 @@ impl Bench {
         }
     }
 
-    /// Measures a subject. What fails gets a new server next time, for nobody knows in which state it is.
+    /// Measures a subject. After a failure its server is replaced, because its state is unknown.
     pub(crate) fn attempt(
         &mut self,
         rounds: &mut Rounds,
@@ -217,14 +219,14 @@ impl Bench {
         }
     }
 
-    /// One run on a topic of its own.
+    /// Measures one run on a new topic.
     pub(crate) fn measure(&mut self, who: Who, class: Class, work: Work) -> Outcome {
         let topic = self.topic();
         measure(self.warm(who, class)?, &topic, class, work)
     }
 
-    /// The best of some in a row: a floor is what this machine can do, and its first try may pay for memory that the host
-    /// has to give first.
+    /// Returns the best of several consecutive runs. A floor represents the machine's best case,
+    /// and the first run may pay for page faults on the VM host.
     fn floor(&self, floor: &Floor) -> Result<Sample> {
         let tries = (0..FLOOR_TRIES).map(|_| self.floor_once(floor));
         let tries: Vec<Sample> = tries.collect::<Result<_>>()?;
@@ -234,7 +236,7 @@ impl Bench {
     }
 
     fn floor_once(&self, floor: &Floor) -> Result<Sample> {
-        let program = self.floors.as_ref().context("the floors are left out")?;
+        let program = self.floors.as_ref().context("the floors are disabled")?;
         let mut command = on_load_cpu(program);
         command
             .args(["--server-cpus", SERVER_CPU])
@@ -267,7 +269,7 @@ impl Bench {
         fewer(work, self.effort.divisor)
     }
 
-    /// A count in proportion to the effort.
+    /// Scales a count by the effort's divisor.
     pub(crate) fn count(&self, count: u64) -> u64 {
         (count / self.effort.divisor).max(1)
     }
@@ -284,21 +286,21 @@ impl Bench {
         &self.tools
     }
 
-    /// What a server held before it had anything to do.
+    /// Returns a server's resident memory before any load.
     pub(crate) fn idle_mib(&mut self, who: Who) -> Result<f64> {
         let server = self.server(who, Class::Unsynced);
         server.idle_mib.context("it did not start")
     }
 }
 
-/// The one that a system has for a class.
+/// Returns a system's server for a class.
 fn server(servers: &mut [Server], who: Who, class: Class) -> &mut Server {
     let of = |server: &&mut Server| server.who == who && server.classes.contains(&class);
     let found = servers.iter_mut().find(of);
-    found.expect("everybody has a server in each class")
+    found.expect("every system has a server for each class")
 }
 
-/// One run. Says what was verified of it.
+/// Measures one run. Also returns a description of what was verified.
 fn measure(system: &mut dyn System, topic: &str, class: Class, work: Work) -> Outcome {
     system.create(topic, work.partitions(), class)?;
     if let Work::Drain(bulk) = work {
@@ -316,7 +318,7 @@ fn measure(system: &mut dyn System, topic: &str, class: Class, work: Work) -> Ou
     Ok((sample(work, &told, before, after), verified))
 }
 
-/// The same work in less time.
+/// Scales the work down by `divisor`.
 fn fewer(work: Work, divisor: u64) -> Work {
     let records = |records: Records| Records {
         count: (records.count / divisor).max(1),
@@ -331,7 +333,7 @@ fn fewer(work: Work, divisor: u64) -> Work {
         Work::Drain(work) => Work::Drain(bulk(work)),
         Work::OneAtATime(work) => Work::OneAtATime(records(work)),
         Work::Paced(paced) => {
-            // Whole milliseconds, as `headwater perf` takes them.
+            // Round to whole milliseconds, as `headwater perf` requires.
             let per_ms = paced.per_second / 1000;
             Work::Paced(Paced {
                 records: records(paced.records),
@@ -342,7 +344,7 @@ fn fewer(work: Work, divisor: u64) -> Work {
     }
 }
 
-/// Figures of a run, from what the load says of time and the kernel of cost.
+/// Computes the metrics of a run from the load generator's timings and the kernel's resource usage.
 fn sample(work: Work, told: &Told, before: Usage, after: Usage) -> Sample {
     let stored = work.stored();
     let cpu_seconds = after.cpu_seconds - before.cpu_seconds;

@@ -14,50 +14,51 @@ use crate::scenario::{Aim, Scenario};
 use crate::scenarios;
 use crate::tools::{KAFKA_VERSION, NATS_SERVER_VERSION};
 
-/// What is made by this program stands between these lines of the document.
+/// Markers around the generated part of the document.
 const BEGIN: &str = "<!-- measured -->";
 const END: &str = "<!-- end of measured -->";
 
 const LINE_COLUMNS: usize = 116;
 
-/// All that was measured, by the scenarios' names. Those that are not measured again stay as they were.
+/// All results, by scenario id. Scenarios that are not rerun keep their previous results.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Results {
     scenarios: BTreeMap<String, Measured>,
 }
 
-/// One scenario's rows, and when they hold.
+/// One scenario's rows, and the conditions under which they were measured.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Measured {
     runs: usize,
-    /// How long all of it took.
+    /// Total duration of all runs.
     #[serde(default)]
     seconds: Option<f64>,
     conditions: String,
     pub(crate) rows: Vec<Row>,
-    /// For those who read the file: made of the rows when it is written.
+    /// Derived from the rows when the file is written, for its readers.
     #[serde(default, skip_deserializing)]
     aims: Vec<Verdict>,
 }
 
-/// What became of an aim.
+/// The evaluation of a target.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 struct Verdict {
     what: &'static str,
     aim: String,
-    /// Of each run in order: the ratio of two subjects in the same run, or the figure.
+    /// One value per run, in order: the ratio between two subjects in that run, or the metric
+    /// itself.
     rounds: Vec<f64>,
     measured: String,
     met: Option<bool>,
 }
 
 impl Results {
-    /// Those in a folder, or none.
+    /// Reads the results from a directory. Returns empty results if there are none.
     pub(crate) fn read(folder: &Path) -> Result<Results> {
         let path = folder.join("benchmarks/results.json");
         match fs::read_to_string(&path) {
             Ok(text) => serde_json::from_str(&text)
-                .with_context(|| format!("{} is not of this program", path.display())),
+                .with_context(|| format!("{} is not a valid results file", path.display())),
             Err(_) => Ok(Results::default()),
         }
     }
@@ -74,14 +75,14 @@ impl Results {
         self.scenarios.insert(scenario.id.to_owned(), measured);
     }
 
-    /// How long so many runs take, by how long they took before.
+    /// Estimates the duration of `runs` runs from the previous results.
     pub(crate) fn expected(&self, scenario: &Scenario, runs: usize) -> Option<Duration> {
         let measured = self.scenarios.get(scenario.id)?;
         let each = measured.seconds? / measured.runs as f64;
         Some(Duration::from_secs_f64(each * runs as f64))
     }
 
-    /// What failed in a scenario: who, in which run, and why.
+    /// Returns a scenario's failures, each with its subject, run and cause.
     pub(crate) fn failures(&self, scenario: &Scenario) -> Vec<String> {
         let rows = self.rows(scenario).iter();
         let failures = rows.flat_map(|row| row.failures.iter().map(move |why| (row, why)));
@@ -95,7 +96,7 @@ impl Results {
         measured.map_or(&[], |measured| &measured.rows)
     }
 
-    /// Writes JSON, plots and the document, whose other parts are written by people.
+    /// Writes the JSON, the plots and the generated part of the document.
     pub(crate) fn write(&self, folder: &Path) -> Result<()> {
         let beside = folder.join("benchmarks");
         fs::create_dir_all(&beside)?;
@@ -116,16 +117,16 @@ impl Results {
         Ok(())
     }
 
-    /// The document with its generated part replaced.
+    /// Returns the document with its generated part replaced.
     fn put_into(&self, document: &str) -> Result<String> {
-        let (head, rest) = document.split_once(BEGIN).context("no place for figures")?;
+        let (head, rest) = document.split_once(BEGIN).context("the document has no start marker for the results")?;
         let (_, tail) = rest
             .split_once(END)
-            .context("no end of the place for figures")?;
+            .context("the document has no end marker for the results")?;
         Ok(format!("{head}{BEGIN}\n{}{END}{tail}", self.figures()))
     }
 
-    /// The same, with what became of the aims.
+    /// Returns a copy with the targets evaluated.
     fn judged(&self) -> Results {
         let mut scenarios = self.scenarios.clone();
         for scenario in scenarios::ALL {
@@ -136,7 +137,7 @@ impl Results {
         Results { scenarios }
     }
 
-    /// The first figure of every scenario, and the hardware.
+    /// Renders the primary metric of every scenario, and the hardware.
     fn figures(&self) -> String {
         let mut text =
             "## Results\n\n| Scenario | Runs | Metric | Median |\n|---|---|---|---|\n".to_owned();
@@ -194,7 +195,7 @@ impl Results {
         text
     }
 
-    /// One scenario in detail, for the terminal; empty if it was never measured.
+    /// Renders one scenario in detail for the terminal. Empty if it was never measured.
     pub(crate) fn section(&self, scenario: &Scenario) -> String {
         let Some(measured) = self.scenarios.get(scenario.id) else {
             return String::new();
@@ -233,7 +234,7 @@ impl Results {
         }
         let runs = match measured.runs {
             1 => "One run".to_owned(),
-            runs => format!("Medians of {runs} interleaved runs, least and most in parentheses"),
+            runs => format!("Medians of {runs} interleaved runs, with minimum and maximum in parentheses"),
         };
         text += &format!("\n{}\n", wrap(&format!("{runs}. {}", measured.conditions)));
         text
@@ -274,7 +275,7 @@ fn verdict(aim: &Aim, rows: &[Row]) -> Verdict {
     }
 }
 
-/// What each run says of a subject, in order; nothing where it failed.
+/// Returns a subject's metric for each run, in order, with `None` for failed runs.
 fn runs<'a>(
     rows: &'a [Row],
     (subject, figure): (&str, Figure),
@@ -290,7 +291,7 @@ fn median(values: &[f64]) -> Option<f64> {
     Spread::of(values.to_vec()).map(|spread| spread.median)
 }
 
-/// What stands in the table of the aims: of the values, or why there are none.
+/// Formats the measured cell of the targets table: the values, or why there are none.
 fn measured(
     values: &[f64],
     subjects: [&str; 2],
@@ -306,7 +307,7 @@ fn measured(
     }
 }
 
-/// What was checked of a row, and what of it failed.
+/// Formats what was verified for a row, and its failures.
 fn verified(row: &Row) -> String {
     let verified = Some(&row.verified).filter(|verified| !verified.is_empty());
     let failures = row
@@ -321,7 +322,7 @@ fn shown(figure: Figure, spread: Spread) -> String {
     with_range(spread, |value| figure.show(value), "")
 }
 
-/// The median, with the least and the most behind it unless they look the same.
+/// Formats the median, followed by the minimum and maximum unless they format identically.
 fn with_range(spread: Spread, show: impl Fn(f64) -> String, unit: &str) -> String {
     let [low, middle, high] = [spread.least, spread.median, spread.most].map(show);
     if low == high {
@@ -330,7 +331,7 @@ fn with_range(spread: Spread, show: impl Fn(f64) -> String, unit: &str) -> Strin
     format!("{middle}{unit} ({low} to {high})")
 }
 
-/// What was measured on, and of which versions.
+/// Describes the hardware and the software versions.
 fn conditions() -> String {
     let read = |path| fs::read_to_string(path).unwrap_or_default();
     let model = read("/proc/cpuinfo")
@@ -346,7 +347,7 @@ fn conditions() -> String {
     )
 }
 
-/// Breaks lines between words.
+/// Wraps text at word boundaries.
 fn wrap(text: &str) -> String {
     let mut lines = vec![String::new()];
     for word in text.split(' ') {

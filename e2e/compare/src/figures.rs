@@ -1,10 +1,10 @@
-//! What is measured: figures, their units, and what several runs of them say.
+//! The measured metrics, their units, and their statistics over several runs.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// One kind of figure. Names are frozen: `results.json` is compared across commits.
+/// A kind of metric. The names are frozen, because `results.json` is compared across commits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Figure {
@@ -13,14 +13,14 @@ pub(crate) enum Figure {
     P50Us,
     P99Us,
     P999Us,
-    /// Of the server, user and system, for each record that was sent (or read, where only that happens).
+    /// Server CPU time, user and system, per record sent (or read, in read-only scenarios).
     CpuUsPerRecord,
-    /// Of the server, for each MiB that readers were given.
+    /// Server CPU time per MiB delivered to readers.
     CpuMsPerMibDelivered,
     CpuSecondsPerGib,
-    /// What the kernel says that the server's processes hold.
+    /// RSS of the server's processes.
     ResidentMib,
-    /// The same, with shared pages counted once.
+    /// PSS of the server's processes, which counts shared pages once.
     ProportionalMib,
     IdleMib,
     BytesPerPartition,
@@ -31,12 +31,12 @@ pub(crate) enum Figure {
     UploadMibPerSecond,
     ColdReadMibPerSecond,
     WritesPerGib,
-    /// Of the machine's processors, what its host kept for others while this was measured.
+    /// CPU steal time during the measurement, as a share of all CPU time.
     StolenPercent,
 }
 
 impl Figure {
-    /// Head of its column: what, and the unit.
+    /// Returns the column header, including the unit.
     pub(crate) fn title(self) -> &'static str {
         match self {
             Figure::RecordsPerSecond => "records/s",
@@ -62,7 +62,7 @@ impl Figure {
         }
     }
 
-    /// Which way is better.
+    /// Returns whether more or less is better.
     pub(crate) fn better(self) -> &'static str {
         match self {
             Figure::RecordsPerSecond
@@ -73,7 +73,7 @@ impl Figure {
         }
     }
 
-    /// With as many digits as mean something.
+    /// Formats a value with about three significant digits.
     pub(crate) fn show(self, value: f64) -> String {
         let digits = match value.abs() {
             10_000.0.. => return thousands(value),
@@ -97,25 +97,25 @@ fn thousands(value: f64) -> String {
     shown
 }
 
-/// The figures of one run.
+/// The metrics of one run.
 pub(crate) type Sample = BTreeMap<Figure, f64>;
 
 /// All runs of one subject.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Row {
-    /// Who, and in which class.
+    /// The system and its durability class.
     pub(crate) subject: String,
-    /// What was checked after each run.
+    /// Description of the checks after each run.
     pub(crate) verified: String,
-    /// In the order of the runs; empty for those that failed.
+    /// One sample per run, in order. Empty for failed runs.
     pub(crate) samples: Vec<Sample>,
-    /// In which runs it failed, and why.
+    /// The failed runs and their causes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) failures: Vec<String>,
 }
 
 impl Row {
-    /// What a figure was, if every run that did not fail has it.
+    /// Returns the spread of a metric, if every successful run has it.
     pub(crate) fn values(&self, figure: Figure) -> Option<Spread> {
         let values: Option<Vec<f64>> = self
             .samples
@@ -127,7 +127,7 @@ impl Row {
     }
 }
 
-/// What several runs say.
+/// The minimum, median and maximum over several runs.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Spread {
     pub(crate) least: f64,
@@ -136,7 +136,7 @@ pub(crate) struct Spread {
 }
 
 impl Spread {
-    /// `None` of nothing.
+    /// Returns `None` if there are no values.
     pub(crate) fn of(mut values: Vec<f64>) -> Option<Spread> {
         values.sort_by(f64::total_cmp);
         let (least, most) = (*values.first()?, *values.last()?);

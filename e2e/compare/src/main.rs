@@ -1,9 +1,9 @@
-//! Headwater beside its peers and the floors of the same machine in the same run; writes `docs/benchmarks.md`. Started
-//! by `cargo xtask compare`.
+//! Benchmarks Headwater against Kafka, NATS and the floors (minimal baselines) on the same machine
+//! in the same run, and writes `docs/benchmarks.md`. Started by `cargo xtask compare`.
 #![allow(
     clippy::print_stdout,
     clippy::print_stderr,
-    reason = "a command-line tool talks on the terminal"
+    reason = "a command-line tool prints to the terminal"
 )]
 
 mod bench;
@@ -31,29 +31,29 @@ use document::Results;
 use progress::{clock, say};
 use scenario::Scenario;
 
-/// Measures Headwater, Apache Kafka and NATS JetStream in turns.
+/// Benchmarks Headwater, Apache Kafka and NATS JetStream in interleaved runs.
 #[derive(Parser)]
 struct Arguments {
     /// Scenarios to measure: S1,S7; S6 is S6-1 and S6-1000 [default: all]
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
-    /// Runs of each subject, interleaved
+    /// Number of interleaved runs per subject
     #[arg(long, default_value_t = 5)]
     runs: usize,
-    /// Times that 2 GB go through Kafka before anything counts
+    /// Number of 2 GB warm-up runs for Kafka
     #[arg(long, default_value_t = 4)]
     warm_up_runs: usize,
-    /// One short run of each, to see that all works; the figures mean nothing
+    /// Do one short run of each scenario as a smoke test; the results are meaningless
     #[arg(long)]
     quick: bool,
-    /// Folder of the document, in which `benchmarks.md` and `benchmarks/` are written [default: docs, and with --quick
-    /// a temporary one]
+    /// Directory in which `benchmarks.md` and `benchmarks/` are written [default: docs, or a
+    /// temporary one with --quick]
     #[arg(long, value_parser = |path: &str| headwater_settings::expand_home(path))]
     output: Option<PathBuf>,
-    /// The program with the floors: headwater-floor, built for release
+    /// Path of a release build of headwater-floor
     #[arg(long, required_unless_present = "no_floors", value_parser = |path: &str| headwater_settings::expand_home(path))]
     floors: Option<PathBuf>,
-    /// Leave the floors out
+    /// Skip the floors
     #[arg(long)]
     no_floors: bool,
 }
@@ -67,8 +67,8 @@ fn main() -> Result<()> {
             arguments.only.is_empty() || arguments.only.iter().any(named)
         })
         .collect();
-    ensure!(!wanted.is_empty(), "no scenario has such a name");
-    ensure!(0 < arguments.runs, "at least one run");
+    ensure!(!wanted.is_empty(), "no scenario matches --only");
+    ensure!(0 < arguments.runs, "--runs must be at least 1");
     let effort = if arguments.quick {
         Effort {
             runs: 1,
@@ -99,7 +99,7 @@ fn main() -> Result<()> {
     for &scenario in &wanted {
         let started = Instant::now();
         let rows = scenario.run(&mut bench);
-        // After each one, so that a run that is broken off has not been for nothing.
+        // Write after each scenario, so that an interrupted benchmark keeps its results.
         results.add(
             scenario,
             scenario.runs(effort.runs),
@@ -114,13 +114,13 @@ fn main() -> Result<()> {
     say("done");
     ensure!(
         failures.is_empty(),
-        "the document has all that was measured, but not of these:\n{}",
+        "the results were written, but these measurements failed:\n{}",
         failures.join("\n")
     );
     Ok(())
 }
 
-/// Says what will be measured, and how long that takes if it takes as long as before.
+/// Prints the scenarios to run, and their durations as estimated from the previous results.
 fn announce(wanted: &[&Scenario], effort: Effort, results: &Results) {
     let mut all = Duration::ZERO;
     let mut is_known = true;
@@ -140,6 +140,6 @@ fn announce(wanted: &[&Scenario], effort: Effort, results: &Results) {
         ));
     }
     if is_known {
-        say(format_args!("in all about {}", clock(all.as_secs())));
+        say(format_args!("about {} in total", clock(all.as_secs())));
     }
 }

@@ -1,4 +1,4 @@
-//! One picture for each scenario: horizontal bars of the medians, with whiskers from the least to the most.
+//! One chart per scenario: horizontal bars for the medians, with whiskers from minimum to maximum.
 
 use anyhow::{Result, anyhow};
 use plotters::prelude::*;
@@ -12,23 +12,23 @@ const LEFT: i32 = 270;
 const RIGHT: i32 = 90;
 const BAR: i32 = 16;
 const STEP: i32 = 28;
-/// Above the bars of a figure: its title.
+/// Height of the title above a metric's bars.
 const HEAD: i32 = 36;
 
-/// Apart for those who see colours differently (Okabe and Ito), on white and on black.
+/// A colour-blind-safe palette (Okabe and Ito) that works on white and on black.
 const OURS: RGBColor = RGBColor(0x00, 0x72, 0xb2);
 const PEER: RGBColor = RGBColor(0xe6, 0x9f, 0x00);
 const FLOOR: RGBColor = RGBColor(0x8c, 0x95, 0x9f);
 const INK: RGBColor = RGBColor(0x1f, 0x23, 0x28);
 const FAINT: RGBColor = RGBColor(0x59, 0x63, 0x6e);
 
-/// What has a dark page shows the same in light ink. Presentation attributes give way to style sheets.
+/// Switches to light colours in dark mode. Style sheets override presentation attributes.
 const DARK: &str = "<style>@media (prefers-color-scheme: dark) { \
     [fill=\"#1F2328\"] { fill: #f0f6fc } [stroke=\"#1F2328\"] { stroke: #f0f6fc } \
     [fill=\"#59636E\"] { fill: #9198a1 } [stroke=\"#59636E\"] { stroke: #9198a1 } \
     [fill=\"#0072B2\"] { fill: #56b4e9 } }</style>";
 
-/// The picture as SVG.
+/// Renders the chart as SVG.
 pub(crate) fn draw(scenario: &Scenario, rows: &[Row]) -> Result<String> {
     let panels: Vec<(Figure, Vec<(&str, Spread)>)> = scenario
         .columns
@@ -124,7 +124,7 @@ fn panel(
     Ok(())
 }
 
-/// A line, and its two ends.
+/// Returns the line segments of a whisker and its two end caps.
 fn whiskers(least: i32, most: i32, middle: i32) -> Vec<[(i32, i32); 2]> {
     if least == most {
         return Vec::new();
@@ -164,10 +164,10 @@ mod tests {
         ];
         let svg = draw(scenario, &rows).unwrap();
         assert_eq!(svg.matches("<rect").count(), 2, "{svg}");
-        // Three for the whiskers of the first, one for the axis.
+        // Three for the first row's whisker, one for the axis.
         assert_eq!(svg.matches("<polyline").count(), 4, "{svg}");
         assert!(svg.contains("prefers-color-scheme: dark") && svg.contains("<title>S1"));
-        // The style sheet means these colours; plotters writes them so.
+        // The style sheet must match these colours exactly as plotters writes them.
         assert!(svg.contains("fill=\"#1F2328\"") && svg.contains("fill=\"#0072B2\""));
     }
 }

@@ -1,4 +1,4 @@
-//! Processes: where they run, and what the kernel says that they used. Linux only.
+//! Running processes pinned to CPUs, and reading their resource usage from `/proc`. Linux only.
 
 use std::error::Error;
 use std::ffi::OsStr;
@@ -17,27 +17,27 @@ use headwater_wait::Wait;
 
 use crate::progress::say;
 
-/// How long a server may take to serve, or to stop.
+/// Maximum time for a server to become ready or to stop.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// How long a load, or reading it back, may take. The slowest takes a third of it.
+/// Maximum time for a load or its read-back. The slowest takes a third of it.
 pub(crate) const LOAD_PATIENCE: Duration = Duration::from_secs(600);
 
-/// Servers have one core, what drives them the other.
+/// Servers run on one core, and load generators on the other.
 pub(crate) const SERVER_CPU: &str = "0";
 pub(crate) const LOAD_CPU: &str = "1";
 
-/// A command on the servers' core.
+/// Returns a command pinned to the server core.
 pub(crate) fn on_server_cpu(program: impl AsRef<OsStr>) -> Command {
     pinned(SERVER_CPU, program)
 }
 
-/// A command on the load's core.
+/// Returns a command pinned to the load core.
 pub(crate) fn on_load_cpu(program: impl AsRef<OsStr>) -> Command {
     pinned(LOAD_CPU, program)
 }
 
-/// Moves a process that runs, with all its threads, to the load's core.
+/// Moves a running process and all its threads to the load core.
 pub(crate) fn move_to_load_cpu(pid: u32) -> Result<()> {
     let mut taskset = Command::new("taskset");
     taskset.args(["--all-tasks", "--cpu-list", "--pid", LOAD_CPU]);
@@ -50,14 +50,14 @@ fn pinned(cpu: &str, program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// Writes to as much memory as a subject is about to fill with pages of files. A virtual machine gets a page from its host when it is
-/// first touched, and may have given it back when it is touched again, a few seconds after it was freed: that costs whoever
-/// happens to touch it several times what writing to it does.
+/// Touches as much memory as a subject is about to fill with page cache. A VM gets a page from its
+/// host on first touch, and may return it a few seconds after it is freed. Faulting it in again
+/// costs several times as much as writing to it, which would distort the measurement.
 pub(crate) fn touch_memory(bytes: u64) {
     drop(std::hint::black_box(vec![1_u8; bytes as usize]));
 }
 
-/// A program that has not come to its end, and was killed.
+/// Error for a program that timed out and was killed.
 #[derive(Debug)]
 pub(crate) struct Hung {
     program: String,
@@ -67,19 +67,19 @@ pub(crate) struct Hung {
 impl fmt::Display for Hung {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Hung { program, after } = self;
-        write!(to, "{program} has not ended in {} s", after.as_secs())
+        write!(to, "{program} did not exit within {} s", after.as_secs())
     }
 }
 
 impl Error for Hung {}
 
-/// Runs a load to its end and returns what it printed.
+/// Runs a load to completion and returns its stdout.
 pub(crate) fn output(command: &mut Command) -> Result<String> {
     output_within(LOAD_PATIENCE, command)
 }
 
-/// Runs a command to its end, which comes by then or is made, and returns what it printed. What a command that fails has
-/// printed goes to the terminal, not into the error: tables show that.
+/// Runs a command, killing it on timeout, and returns its stdout. A failed command's output goes to
+/// the terminal instead of the error, because errors appear in tables.
 pub(crate) fn output_within(patience: Duration, command: &mut Command) -> Result<String> {
     let program = name(command);
     let deadline = Instant::now() + patience;
@@ -88,10 +88,10 @@ pub(crate) fn output_within(patience: Duration, command: &mut Command) -> Result
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
-        .with_context(|| format!("{program} does not start"))?;
+        .with_context(|| format!("{program} failed to start"))?;
     let stdout = to_the_end(child.stdout.take().context("no pipe to a program")?);
     let stderr = to_the_end(child.stderr.take().context("no pipe to a program")?);
-    // Neither waits for a program that somebody else has started, and that holds the pipes still.
+    // Do not wait past the deadline for a grandchild that still holds the pipes.
     let text = |pipe: Receiver<String>| {
         let left = deadline.saturating_duration_since(Instant::now());
         pipe.recv_timeout(left).unwrap_or_default()
@@ -111,27 +111,27 @@ pub(crate) fn output_within(patience: Duration, command: &mut Command) -> Result
     Err(failed)
 }
 
-/// Reads all that comes, beside the caller.
+/// Reads a pipe to EOF on a background thread.
 fn to_the_end(mut pipe: impl Read + Send + 'static) -> Receiver<String> {
     let (send, receive) = channel();
     thread::spawn(move || {
         let mut bytes = Vec::new();
-        // What has come until then is of use, too.
+        // Partial output is still useful.
         let _ = pipe.read_to_end(&mut bytes);
-        // Whoever has waited for too long is not there any more.
+        // The receiver is gone if it timed out.
         let _ = send.send(String::from_utf8_lossy(&bytes).into_owned());
     });
     receive
 }
 
-/// Waits until a process ends. `None` if it has not by then.
+/// Waits for a process to exit. Returns `None` at the deadline.
 fn ended(child: &mut Child, deadline: Instant) -> Result<Option<ExitStatus>> {
     let wait = Wait::up_to(deadline.saturating_duration_since(Instant::now())).every_ms(5);
     let ended = wait.try_until_blocking("the process ends", || child.try_wait().transpose());
     Ok(ended.ok().transpose()?)
 }
 
-/// What a command runs, without its folder.
+/// Returns the file name of the program that a command runs, skipping `taskset`.
 fn name(command: &Command) -> String {
     let mut words = std::iter::once(command.get_program()).chain(command.get_args());
     let mut program = words.next().unwrap_or_default();
@@ -143,7 +143,7 @@ fn name(command: &Command) -> String {
     name.to_string_lossy().into_owned()
 }
 
-/// Starts a server whose output goes to `log`, and waits until it takes connections.
+/// Starts a server that logs to `log`, and waits until it accepts connections.
 pub(crate) fn serve(command: &mut Command, log: &Path, port: u16) -> Result<Process> {
     let mut process = start(command, log)?;
     until_it_serves(&mut process, command, log, port)?;
@@ -157,10 +157,10 @@ pub(crate) fn start(command: &mut Command, log: &Path) -> Result<Process> {
         .stdin(Stdio::null())
         .stdout(log_file.try_clone()?)
         .stderr(log_file);
-    Process::start(command).with_context(|| format!("{} does not start", name(command)))
+    Process::start(command).with_context(|| format!("{} failed to start", name(command)))
 }
 
-/// Waits until a server takes connections.
+/// Waits until a server accepts connections.
 pub(crate) fn until_it_serves(
     process: &mut Process,
     command: &Command,
@@ -169,32 +169,33 @@ pub(crate) fn until_it_serves(
 ) -> Result<()> {
     if let Err(why) = process.wait_until_it_listens(port, PATIENCE) {
         let log = fs::read_to_string(log).unwrap_or_default();
-        say(format_args!("{command:?} does not serve: {why}\n{log}"));
-        bail!("{} does not serve", name(command));
+        say(format_args!("{command:?} is not serving: {why}\n{log}"));
+        bail!("{} is not serving", name(command));
     }
     Ok(())
 }
 
-/// Kills a server, which is as a power loss would be but for the page cache, or asks it to stop; and waits until it has.
+/// Kills a server (like a power loss, except for the page cache) or stops it gracefully, and waits
+/// for it to exit.
 pub(crate) fn end(process: &mut Process, kill: bool) -> Result<()> {
     match kill {
         true => drop(process.kill()),
-        false => ensure!(process.stop(PATIENCE).is_some(), "a server does not stop"),
+        false => ensure!(process.stop(PATIENCE).is_some(), "a server did not stop in time"),
     }
     Ok(())
 }
 
-/// What processes and all below them use.
+/// Resource usage of a set of process trees.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Usage {
-    /// User and system, since the start.
+    /// User and system time since the processes started.
     pub(crate) cpu_seconds: f64,
     pub(crate) resident_mib: f64,
-    /// Resident, with shared pages divided among those who share them.
+    /// PSS: resident memory with shared pages divided among their users.
     pub(crate) proportional_mib: f64,
 }
 
-/// Asks the kernel.
+/// Reads the usage of `pids` and their descendants from `/proc`.
 pub(crate) fn usage(pids: &[u32]) -> Result<Usage> {
     let mut sum = Usage::default();
     let trees = pids
@@ -212,7 +213,7 @@ pub(crate) fn usage(pids: &[u32]) -> Result<Usage> {
     Ok(sum)
 }
 
-/// Time of all processors since the start, in ticks.
+/// CPU time of the whole machine since boot, in ticks.
 #[derive(Clone, Copy)]
 pub(crate) struct MachineTime {
     stolen: f64,
@@ -220,11 +221,12 @@ pub(crate) struct MachineTime {
 }
 
 impl MachineTime {
-    /// Asks the kernel.
+    /// Reads `/proc/stat`.
     pub(crate) fn now() -> Result<MachineTime> {
         let stat = fs::read_to_string("/proc/stat")?;
         let all = stat.lines().next().context("/proc/stat is empty")?;
-        // user nice system idle iowait irq softirq steal; what follows is part of the first two.
+        // user nice system idle iowait irq softirq steal. The later columns are included in the
+        // first two.
         let ticks = all.split_whitespace().skip(1).take(8).map(str::parse);
         let ticks: Vec<f64> = ticks.collect::<Result<_, _>>()?;
         Ok(MachineTime {
@@ -233,24 +235,24 @@ impl MachineTime {
         })
     }
 
-    /// The share of the time since then that the host of a virtual machine did not let it run.
+    /// Returns the share of time since `before` that the hypervisor stole.
     pub(crate) fn stolen_percent_since(self, before: MachineTime) -> f64 {
         100.0 * (self.stolen - before.stolen) / (self.all - before.all).max(1.0)
     }
 }
 
-/// Open descriptors of processes.
+/// Counts the open file descriptors of `pids`.
 pub(crate) fn descriptors(pids: &[u32]) -> Result<usize> {
     let open = |pid| Ok(fs::read_dir(format!("/proc/{pid}/fd"))?.count());
     pids.iter().map(open).sum()
 }
 
-/// The process and all below it.
+/// Returns a process and all its descendants.
 fn tree(root: u32) -> Result<Vec<u32>> {
     let mut pids = vec![root];
     let mut at = 0;
     while let Some(pid) = pids.get(at) {
-        // Children are kept by the thread that made them.
+        // Children are listed under the thread that spawned them.
         for thread in fs::read_dir(format!("/proc/{pid}/task"))? {
             let children = fs::read_to_string(thread?.path().join("children")).unwrap_or_default();
             pids.extend(
@@ -321,7 +323,7 @@ mod tests {
         assert_eq!(failed.to_string(), "sh ended with exit status: 3");
         let hung = shell(1, "exec sleep 60").unwrap_err();
         assert!(hung.is::<Hung>(), "{hung}");
-        // Whoever holds the pipe outlives the shell, and is not waited for.
+        // A process that outlives the shell and holds the pipe is not waited for.
         assert_eq!(shell(2, "sleep 20 & exit 0").unwrap(), "");
     }
 

@@ -1,18 +1,18 @@
-//! What it is at, on the terminal.
+//! Progress messages on the terminal.
 
 use std::fmt::Display;
 use std::sync::LazyLock;
 use std::time::Instant;
 
-/// When something was said first.
+/// Time of the first message.
 static STARTED: LazyLock<Instant> = LazyLock::new(Instant::now);
 
-/// Says it, with the time since the start before it.
+/// Prints a message, prefixed with the elapsed time.
 pub(crate) fn say(what: impl Display) {
     eprintln!("{} {what}", clock(STARTED.elapsed().as_secs()));
 }
 
-/// Hours, minutes and seconds.
+/// Formats seconds as `h:mm:ss`.
 pub(crate) fn clock(seconds: u64) -> String {
     let minutes = seconds / 60;
     format!("{}:{:02}:{:02}", minutes / 60, minutes % 60, seconds % 60)

@@ -1,4 +1,4 @@
-//! The rows of one scenario while it is measured, run by run. Whatever fails is a matter of one subject in one run.
+//! Collects the rows of one scenario, run by run. A failure affects only one subject in one run.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -9,22 +9,24 @@ use crate::figures::{Figure, Row, Sample};
 use crate::process::{MachineTime, touch_memory};
 use crate::progress::say;
 
-/// Runs in which a subject may fail; after that it is left out of the scenario, for each hang takes minutes.
+/// Number of failed runs after which a subject is skipped for the rest of the scenario, because
+/// each hang takes minutes.
 const FAILURES_MAX: usize = 2;
 
-/// Letters of a reason in a table.
+/// Maximum length of a failure reason in a table.
 const REASON_MAX: usize = 160;
 
-/// The figures of a run, and what was verified of it.
+/// The metrics of a run, and a description of what was verified.
 pub(crate) type Outcome = Result<(Sample, &'static str)>;
 
-/// The subjects of a scenario. Sample n of each row is that of run n, empty if that has failed: a ratio is of one run.
+/// The rows of a scenario. Sample n of each row belongs to run n and is empty if that run failed,
+/// so ratios compare values from the same run.
 pub(crate) struct Rounds {
     scenario: &'static str,
     runs: usize,
-    /// From 1.
+    /// The current run, starting at 1.
     run: usize,
-    /// Memory that is touched before each measurement.
+    /// Amount of memory to touch before each measurement.
     touched_bytes: u64,
     rows: Vec<Row>,
 }
@@ -40,19 +42,20 @@ impl Rounds {
         }
     }
 
-    /// For latencies of loads that store little: the host of a virtual machine takes back what was touched and freed, and the
-    /// machine stands still meanwhile, for up to 50 ms at a time.
+    /// Disables touching memory, for latency tests that store little. A VM's host reclaims memory
+    /// that was touched and freed, which stalls the machine for up to 50 ms at a time.
     pub(crate) fn touch_nothing(&mut self) {
         self.touched_bytes = 0;
     }
 
-    /// Begins the next run. False after the last one.
+    /// Starts the next run. Returns false after the last one.
     pub(crate) fn next(&mut self) -> bool {
         self.run += 1;
         self.run <= self.runs
     }
 
-    /// Measures a subject in this run, unless it has failed too often. False if it fails now, by an error or a panic.
+    /// Measures a subject in this run, unless it has failed too often. Returns false if it fails
+    /// now with an error or a panic.
     pub(crate) fn measure(&mut self, subject: &str, work: impl FnOnce() -> Outcome) -> bool {
         let at = format!(
             "{}, run {} of {}: {subject}",
@@ -65,7 +68,7 @@ impl Rounds {
             return true;
         }
         say(&at);
-        // Nobody's fsync is to wait for what others have written before.
+        // Keep this subject's fsyncs from waiting for earlier subjects' writes.
         rustix::fs::sync();
         touch_memory(touched_bytes);
         match caught(|| with_stolen_time(work)) {
@@ -109,9 +112,9 @@ fn with_stolen_time(work: impl FnOnce() -> Outcome) -> Outcome {
     Ok((sample, verified))
 }
 
-/// Brokers of tests, which are used here, panic where something is wrong.
+/// Converts a panic to an error, because the test harness's brokers panic on failure.
 pub(crate) fn caught<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
-    // What was in the middle of being changed is measured anew, or thrown away.
+    // State that a panic leaves half-changed is measured again or discarded.
     catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|panic| Err(anyhow!(said(&*panic))))
 }
 
@@ -121,7 +124,7 @@ fn said(panic: &(dyn Any + Send)) -> String {
         .unwrap_or_else(|| "a panic".to_owned())
 }
 
-/// An error in one line, as a cell of a table may hold it.
+/// Formats an error as one line for a table cell.
 fn reason(error: &Error) -> String {
     let causes = error.chain().map(|cause| {
         let text = cause.to_string();

@@ -1,4 +1,4 @@
-//! What a scenario is made of.
+//! The types that describe a scenario.
 
 use crate::bench::Bench;
 use crate::figures::{Figure, Row};
@@ -7,18 +7,18 @@ use crate::special::Special;
 use crate::systems::Class;
 use crate::work::{BULK, Floor, Work};
 
-/// A question to all systems.
+/// A benchmark that runs on all systems.
 pub(crate) struct Scenario {
     pub(crate) id: &'static str,
     pub(crate) title: &'static str,
-    /// What is done, and what is unfair to whom.
+    /// Describes the workload and any ways in which it is unfair to a system.
     pub(crate) about: &'static str,
     pub(crate) work: What,
-    /// Each system once in each; not for special work.
+    /// Each system is measured once in each of these classes. Unused for special workloads.
     pub(crate) classes: &'static [Class],
-    /// Measured in one run only, for it takes long or varies little.
+    /// Whether to do only one run, because the scenario is slow or varies little.
     pub(crate) once: bool,
-    /// Columns of the table; the first are drawn, too.
+    /// Columns of the table. The first `drawn` of them are also plotted.
     pub(crate) columns: &'static [Figure],
     pub(crate) drawn: usize,
     pub(crate) floors: &'static [Floor],
@@ -26,7 +26,7 @@ pub(crate) struct Scenario {
 }
 
 impl Scenario {
-    /// Measures it. A failure stands in its row.
+    /// Runs the scenario. Failures are recorded in their rows.
     pub(crate) fn run(&self, bench: &mut Bench) -> Vec<Row> {
         let touched_bytes = match self.work {
             What::Load(work) => bench.scaled(work).stored().total_bytes(),
@@ -44,36 +44,35 @@ impl Scenario {
         rounds.rows()
     }
 
-    /// By its whole name, or by what stands before the dash.
+    /// Returns whether `name` is the id, or its prefix up to a dash.
     pub(crate) fn is_named(&self, name: &str) -> bool {
         let rest = self.id.strip_prefix(name);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
     }
 
-    /// Of those that were asked for.
+    /// Returns the number of runs to do, given the requested number.
     pub(crate) fn runs(&self, asked: usize) -> usize {
         if self.once { 1 } else { asked }
     }
 }
 
-/// What is done.
 #[derive(Clone, Copy)]
 pub(crate) enum What {
-    /// One load, for every system in turn.
+    /// The same load for every system in turn.
     Load(Work),
     Special(Special),
 }
 
-/// What must hold between medians.
+/// A performance target on the medians.
 pub(crate) enum Aim {
-    /// One figure is at least so many times another.
+    /// One metric is at least `at_least` times another.
     Ratio {
         what: &'static str,
         of: (&'static str, Figure),
         to: (&'static str, Figure),
         at_least: f64,
     },
-    /// A figure is at most so much.
+    /// A metric has an upper bound.
     AtMost {
         what: &'static str,
         of: (&'static str, Figure),
@@ -88,7 +87,7 @@ impl Aim {
         }
     }
 
-    /// Its figure, without a unit.
+    /// Formats a value for this target, without a unit.
     pub(crate) fn show(&self, value: f64) -> String {
         match self {
             Aim::Ratio { .. } => format!("{value:.2}"),

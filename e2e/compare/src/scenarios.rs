@@ -17,7 +17,7 @@ const KAFKA_SYNCED: &str = "Kafka, flush.messages=1";
 const NATS_SYNCED: &str = "NATS, sync_interval=always";
 const ECHO_FLOOR: &str = "floor: echo, stream";
 
-/// Columns of what is about throughput.
+/// Columns of throughput scenarios.
 const THROUGHPUT: &[Figure] = &[
     Figure::CpuUsPerRecord,
     Figure::MibPerSecond,
@@ -28,7 +28,7 @@ const THROUGHPUT: &[Figure] = &[
     Figure::ProportionalMib,
 ];
 
-/// Columns of what is about latency.
+/// Columns of latency scenarios.
 const LATENCY: &[Figure] = &[
     Figure::P50Us,
     Figure::P99Us,
@@ -38,7 +38,7 @@ const LATENCY: &[Figure] = &[
     Figure::ResidentMib,
 ];
 
-/// Columns of what delivers.
+/// Columns of fan-out scenarios.
 const DELIVERY: &[Figure] = &[
     Figure::CpuMsPerMibDelivered,
     Figure::CpuUsPerRecord,
@@ -49,7 +49,7 @@ const DELIVERY: &[Figure] = &[
     Figure::ResidentMib,
 ];
 
-/// Columns of what the tier does beside opendal.
+/// Columns of scenarios that compare the tier with opendal.
 const TIER: &[Figure] = &[
     Figure::UploadMibPerSecond,
     Figure::ColdReadMibPerSecond,
@@ -59,7 +59,8 @@ const TIER: &[Figure] = &[
 const OPENDAL: &str = "floor: opendal, 4 at once";
 const OPENDAL_OVER_A_SOCKET: &str = "floor: opendal over a socket, 4 at once";
 
-/// Ours over four partitions at least so many times a floor that does as many objects at once.
+/// A target for Headwater with four partitions, relative to a floor with the same number of
+/// concurrent objects.
 const fn beside_opendal(
     floor: &'static str,
     what: &'static str,
@@ -77,7 +78,7 @@ const fn beside_opendal(
 const SOCKET_FLOOR: &str = "floor: socket, CRC and write";
 const SYNCED_FLOOR: &str = "floor: write, fdatasync by group";
 
-/// 200,000 records of 1 KiB in batches as Kafka makes them by default.
+/// 200,000 records of 1 KiB, in batches of Kafka's default size.
 const SYNCED: Bulk = Bulk {
     records: Records {
         count: 200_000,
@@ -112,7 +113,8 @@ const END_TO_END: Paced = Paced {
     linger_ms: 1,
 };
 
-/// What S4 must show, under these names: Kafka's p50 and p99, and the p99 of NATS, are no less than ours.
+/// The targets of S4, with the given labels: Kafka's p50 and p99, and NATS's p99, are no lower than
+/// Headwater's.
 const fn sooner_than_peers(what: [&'static str; 3]) -> [Aim; 3] {
     let [kafka_p50, kafka_p99, nats_p99] = what;
     [
@@ -137,18 +139,19 @@ const fn sooner_than_peers(what: [&'static str; 3]) -> [Aim; 3] {
     ]
 }
 
-/// In the order in which they are measured: the most important first.
+/// All scenarios in run order, most important first.
 pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S1",
         title: "Bulk produce",
-        about: "1 GiB in records of 1 KiB and batches of 1 MiB to one partition, as fast as possible. Headwater by \
-                `headwater perf produce`; Kafka by ProducerPerformance with acks=all and the same batch.size; NATS by \
-                `nats bench js pub async` with 500 messages on their way, and as it has no batches, each message has \
-                a frame and an ack of its own. Kafka's client is a JVM that starts cold in each run, which costs it \
-                throughput, not the server's CPU. Latency is from send to ack, under full load: it says how long the \
-                queue is. The floor is a loopback socket, CRC-32C and a file write, with batches made once \
-                beforehand.",
+        about: "1 GiB in 1 KiB records and 1 MiB batches to one partition, as fast as possible. \
+             Headwater uses `headwater perf produce`; Kafka uses ProducerPerformance with \
+             acks=all and the same batch.size; NATS uses `nats bench js pub async` with 500 \
+             messages in flight, each with its own frame and ack because NATS has no batches. \
+             Kafka's client JVM starts cold in each run, which lowers its throughput but does \
+             not affect the server's CPU. Latency is from send to ack under full load, so it \
+             reflects queue length. The floor is a loopback socket, CRC-32C and a file write, \
+             with prebuilt batches.",
         work: What::Load(Work::Bulk(BULK)),
         classes: &[Class::Unsynced],
         once: false,
@@ -182,13 +185,14 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S7",
         title: "Fan-out to eight readers at the end of the log",
-        about: "5,000 records/s of 1 KiB to one partition, each read by eight readers as it comes: 5 MiB/s in, 39 \
-                out. Linger 5 ms for Headwater and Kafka, the latter's default. At twice the rate Kafka's eight \
-                readers need all of their core, fall behind where it is slow, and then get fewer and larger answers, \
-                which costs the server less. \
-                Producer and readers are one process on the load's core: `headwater perf e2e --readers 8`, and for \
-                the peers programs of ours over their own Java and Go clients. Open loop: latency is from when a \
-                record is due until a reader has it. Readers check offsets, and count and bytes of every record.",
+        about: "5,000 records/s of 1 KiB to one partition, tailed by eight readers: 5 MiB/s in, 39 \
+             out. Linger is 5 ms, Kafka's default, for Headwater and Kafka. At twice the rate, \
+             Kafka's eight readers saturate their core, fall behind on slow machines, and then \
+             get fewer and larger responses, which costs the server less. Producer and readers \
+             are one process on the load core: `headwater perf e2e --readers 8`, and custom \
+             programs on the Java and Go clients for the other systems. Open loop: latency is \
+             from a record's scheduled send time until a reader receives it. Readers verify \
+             offsets, and the count and bytes of every record.",
         work: What::Load(Work::Paced(FAN_OUT)),
         classes: &[Class::Unsynced],
         once: false,
@@ -213,8 +217,8 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S7-1ms",
         title: "Fan-out to eight readers, linger 1 ms",
-        about: "As S7 with linger 1 ms: readers have records sooner, and servers get smaller batches, of which each \
-                costs as much as a large one.",
+        about: "Like S7 with linger 1 ms: readers receive records sooner, and servers get smaller \
+             batches, each of which costs as much as a large one.",
         work: What::Load(Work::Paced(Paced {
             linger_ms: 1,
             ..FAN_OUT
@@ -242,9 +246,9 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "memory",
         title: "Memory of a server",
-        about: "Idle: three seconds after the start, before any client. Loaded: after the warm-up, and S1 once more \
-                with all of it read back. Kafka with the heap that its own start script sets, 1 GiB, which it fills \
-                because it may.",
+        about: "Idle: three seconds after the start, before any client connects. Loaded: after the \
+             warm-up and another run of S1 with a full read-back. Kafka uses its start script's \
+             default heap of 1 GiB, which it fills because it is available.",
         work: What::Special(special::memory),
         classes: &[],
         once: false,
@@ -272,10 +276,12 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S4",
         title: "End to end at a steady 50,000 records/s",
-        about: "Records of 1 KiB to one partition and one reader, open loop: latency is from when a record is due \
-                until the reader has it. Linger 1 ms and batches to 128 KiB for Headwater and Kafka; NATS sends each \
-                message at once. Clients as in S7. Twelve seconds of warm-up are not counted, for Kafka's client is \
-                compiled meanwhile; with both of a client's halves on one core a part of every latency is the client's.",
+        about: "1 KiB records to one partition with one reader, open loop: latency is from a \
+             record's scheduled send time until the reader receives it. Linger is 1 ms and \
+             batches are up to 128 KiB for Headwater and Kafka; NATS sends each message \
+             immediately. Clients as in S7. Twelve seconds of warm-up are excluded, while \
+             Kafka's client is JIT-compiled. Producer and reader share one core, so part of \
+             every latency is due to the client.",
         work: What::Load(Work::Paced(END_TO_END)),
         classes: &[Class::Unsynced],
         once: false,
@@ -291,7 +297,7 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S4-10000",
         title: "End to end at a steady 10,000 records/s",
-        about: "As S4, at a fifth of its rate, which everybody keeps up with on a slow machine, too.",
+        about: "Like S4 at a fifth of its rate, which all systems sustain even on a slow machine.",
         work: What::Load(Work::Paced(Paced {
             records: Records {
                 count: 100_000,
@@ -351,10 +357,11 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S6-1",
         title: "Fsynced produce over one partition",
-        about: "200,000 records of 1 KiB in batches of 16 KiB, acknowledged when they are on the medium. Kafka with \
-                flush.messages=1 syncs each partition's file by itself; NATS with sync_interval=always syncs each \
-                message by itself, and gets a twentieth of the records for that. The floor takes batches of the same \
-                size, 64 at once, and syncs together what has come meanwhile.",
+        about: "200,000 records of 1 KiB in 16 KiB batches, acknowledged after fsync. Kafka with \
+             flush.messages=1 syncs each partition's file separately; NATS with \
+             sync_interval=always syncs each message separately, and therefore gets a twentieth \
+             of the records. The floor uses the same batch size with 64 batches in flight, and \
+             group commit.",
         work: What::Load(Work::Bulk(SYNCED)),
         classes: &[Class::Fsynced],
         once: false,
@@ -397,8 +404,9 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S6-1-large",
         title: "Fsynced produce over one partition in large batches",
-        about: "The same in batches of 256 KiB, as Headwater's client makes them by default and Kafka's may be set to; the \
-                floor takes 16 at once, as our client has on their way. NATS has no batches, and syncs each message as before.",
+        about: "Like S6-1 with 256 KiB batches, the default of Headwater's client and a possible \
+             setting of Kafka's. The floor has 16 batches in flight, like Headwater's client. \
+             NATS has no batches and still syncs each message.",
         work: What::Load(Work::Bulk(Bulk {
             records: Records {
                 count: 400_000,
@@ -442,9 +450,10 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S6-1000",
         title: "Fsynced produce over a thousand partitions",
-        about: "The same over 1,000 partitions: each client fills a batch for one partition, then one for the next, \
-                as Kafka's and ours do without keys. Kafka's client may take ten minutes to deliver a batch: in its \
-                default of two it gives some up. NATS has 1,000 subjects in one stream.",
+        about: "Like S6-1 over 1,000 partitions: each client fills a batch for one partition, then \
+             for the next, as the Kafka and Headwater clients do without keys. Kafka's delivery \
+             timeout is ten minutes, because some batches expire with the default of two. NATS \
+             has 1,000 subjects in one stream.",
         work: What::Load(Work::Bulk(Bulk {
             partitions: 1_000,
             ..SYNCED
@@ -497,10 +506,11 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S3",
         title: "One record at a time",
-        about: "5,000 records of 1 KiB, each sent when the one before is acknowledged, in both classes, which must \
-                not be compared with each other. Kafka through a program of ours over its Java client, which starts \
-                cold; NATS by `nats bench js pub sync`, a twentieth of the records where each is synced. The floors \
-                are echoes of the same size through stock tonic.",
+        about: "5,000 records of 1 KiB, each sent after the previous one is acknowledged, in both \
+             durability classes, which are not comparable with each other. Kafka uses a custom \
+             program on its Java client, which starts cold; NATS uses `nats bench js pub sync`, \
+             with a twentieth of the records when each is synced. The floors are echoes of the \
+             same size through stock tonic.",
         work: What::Load(Work::OneAtATime(Records {
             count: 5_000,
             bytes: 1 << 10,
@@ -529,10 +539,10 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S8",
         title: "Bulk consume",
-        about: "S1's GiB, written just before, read by one reader from the beginning: catching up out of the page \
-                cache, with no writers beside it. Headwater by `headwater perf consume`, \
-                every record opened; Kafka by ConsumerPerformance, with a group, whose forming is not counted; NATS \
-                by `nats bench js ordered`.",
+        about: "One reader consumes S1's 1 GiB from the start, right after it was written: a \
+             catch-up read from the page cache with no concurrent writers. Headwater uses \
+             `headwater perf consume` and decodes every record; Kafka uses ConsumerPerformance \
+             with a group, excluding the time to join it; NATS uses `nats bench js ordered`.",
         work: What::Load(Work::Drain(BULK)),
         classes: &[Class::Unsynced],
         once: false,
@@ -554,10 +564,12 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S9",
         title: "Idle partitions",
-        about: "On servers of their own. Ours holds ten times as many as the peers, which take minutes to make \
-                10,000; a stream of NATS is more than a partition, and the nearest that it has. A start counts until \
-                the broker serves (Headwater), answers for the end of every partition (Kafka), takes connections \
-                (NATS, which reads its streams before). Resident memory includes the 2 s of rest after creation.",
+        about: "On dedicated servers. Headwater holds ten times as many partitions as the others, \
+             which take minutes to create 10,000. A NATS stream is more than a partition, but \
+             is the closest equivalent. Startup is measured until the broker is ready \
+             (Headwater), returns the end offset of every partition (Kafka), or accepts \
+             connections (NATS, which reads its streams first). Resident memory is measured \
+             after 2 s of idle time following creation.",
         work: What::Special(special::partitions),
         classes: &[],
         once: true,
@@ -590,8 +602,8 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S11",
         title: "Idle connections",
-        about: "5,000 connections that say hello in the server's protocol, are answered, and do nothing more. On \
-                servers of their own.",
+        about: "5,000 connections that complete the server's handshake and then stay idle. On \
+             dedicated servers.",
         work: What::Special(special::connections),
         classes: &[],
         once: true,
@@ -611,9 +623,10 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S12",
         title: "Restart with 1 GiB of log",
-        about: "A server with S1's GiB is killed just after the last ack, starts again, is stopped, and starts again; \
-                then all of it is read back. A start counts as in S9. The kill leaves the page cache as it is. NATS \
-                only unsynced, for a GiB synced message by message takes it half an hour.",
+        about: "A server with S1's 1 GiB is killed right after the last ack, restarted, stopped \
+             gracefully and restarted again; then all data is read back. Startup is measured as \
+             in S9. The kill leaves the page cache intact. NATS runs only unsynced, because \
+             syncing 1 GiB message by message takes it half an hour.",
         work: What::Special(special::restart),
         classes: &[],
         once: true,
@@ -628,12 +641,14 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S10",
         title: "Tier in a directory",
-        about: "1 GiB in segments of 16 MiB on the disk, then uploaded to a directory on the same disk (`tier.url` \
-                fs), each object read back to be verified, the local copies dropped, and all of it read by one \
-                consumer from the beginning. The floor writes and reads the same bytes through opendal's fs alone on \
-                the same core, verifies them likewise, and sends them to nobody; then it reads them once more and \
-                sends each MiB over a loopback socket to a reader on the load's core, which checks its CRC-32C. Peers \
-                are left out: Kafka ships no store for its tier, NATS has none.",
+        about: "1 GiB in 16 MiB segments is written to disk and uploaded to a directory on the \
+             same disk (`tier.url` fs), with each object read back for verification. The local \
+             copies are then deleted, and one consumer reads everything from the start. The \
+             floor writes, verifies and reads the same bytes directly through opendal's fs \
+             backend on the same core, without sending them; it then reads them again and sends \
+             each MiB over a loopback socket to a reader on the load core, which verifies the \
+             CRC-32C. The other systems are omitted: Kafka ships no store for its tier, and \
+             NATS has none.",
         work: What::Special(special::tier),
         classes: &[],
         once: false,
@@ -664,9 +679,10 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S10-s3",
         title: "Tier over S3",
-        about: "S10 on a real S3 server (versitygw on a folder), with which broker and floor talk over HTTP. The server \
-                shares the load's core with our consumer and the reader of the floor over a socket; the first floor has \
-                no reader. Writes are counted by the server's log: objects, their parts, manifests.",
+        about: "S10 on a real S3 server (versitygw on a directory), accessed over HTTP by the \
+             broker and the floor. The server shares the load core with the consumer and the \
+             socket floor's reader; the first floor has no reader. Writes are counted from the \
+             server's log: objects, their parts and manifests.",
         work: What::Special(special::tier_s3),
         classes: &[],
         once: false,
@@ -697,9 +713,10 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S10-requests",
         title: "Requests of the tier, by the number of partitions",
-        about: "1 GiB (1.2 over 100 partitions) in segments of 128 MiB, 8 MiB and 64 KiB, the smallest, so that each \
-                partition seals at least one. Segments become part of the tier every 250 ms, four times as often as by \
-                default: fewer manifests are written then.",
+        about: "1 GiB (1.2 GiB with 100 partitions) in segments of 128 MiB, 8 MiB and 64 KiB (the \
+             minimum), so that each partition seals at least one. Segments are committed to the \
+             tier every 250 ms, four times as often as the default, which writes fewer \
+             manifests.",
         work: What::Special(special::requests),
         classes: &[],
         once: true,
@@ -715,9 +732,10 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S10-beside",
         title: "Producers beside a cold reader",
-        about: "Fsynced produce at 2,000 records/s, alone, and while one consumer reads 1 GiB again and again as fast \
-                as it can, from the broker's disk or from the tier. Producer and reader share the load's core, and \
-                the broker's halves the other: what the tier itself adds is the difference to the hot reader.",
+        about: "Fsynced produce at 2,000 records/s, alone and while one consumer repeatedly reads \
+             1 GiB as fast as possible from the broker's disk or from the tier. Producer and \
+             reader share the load core, and the broker serves both on the other. The tier's \
+             own cost is the difference from the hot reader.",
         work: What::Special(special::isolation),
         classes: &[],
         once: false,

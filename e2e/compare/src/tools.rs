@@ -1,4 +1,4 @@
-//! The peers' programs, from their registries into a cache folder.
+//! Downloads the other systems' programs from their registries into a cache directory.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,27 +9,27 @@ use anyhow::{Context, Result};
 
 use crate::process::output_within;
 
-/// As in `peers/kafka/pom.xml`, which says what Maven fetches.
+/// Must match `peers/kafka/pom.xml`, which determines what Maven fetches.
 pub(crate) const KAFKA_VERSION: &str = "4.3.1";
 pub(crate) const NATS_SERVER_VERSION: &str = "v2.15.2";
 pub(crate) const VERSITYGW_VERSION: &str = "v1.8.0";
 const NATS_CLI_VERSION: &str = "v0.5.1";
 
-/// How long fetching or compiling one of them may take.
+/// Maximum time to fetch or compile one tool.
 const PATIENCE: Duration = Duration::from_secs(1_800);
 
-/// Where everything is.
+/// Paths of the fetched tools.
 pub(crate) struct Tools {
-    /// A class path: Kafka's jars, and our load beside them.
+    /// Class path with Kafka's jars and the custom load generator.
     pub(crate) kafka_class_path: String,
     pub(crate) nats_server: PathBuf,
     pub(crate) nats: PathBuf,
-    /// Our own load for NATS.
+    /// The custom load generator for NATS.
     pub(crate) nats_load: PathBuf,
 }
 
 impl Tools {
-    /// Fetches what is not there yet, and compiles the two loads.
+    /// Fetches missing tools and compiles the two load generators.
     pub(crate) fn fetch() -> Result<Tools> {
         let cache = cache()?;
         let jars = cache.join(format!("kafka-{KAFKA_VERSION}"));
@@ -76,7 +76,7 @@ impl Tools {
         })
     }
 
-    /// A real S3 server; the tier alone needs it.
+    /// Fetches a real S3 server, which only the tier scenarios need.
     pub(crate) fn versitygw() -> Result<PathBuf> {
         go_install(
             &cache()?,
@@ -98,7 +98,7 @@ fn go_install(cache: &Path, program: &str, module: &str, version: &str) -> Resul
     Ok(folder.join(program))
 }
 
-/// Fills a folder unless it is there; a run that was interrupted leaves none behind.
+/// Populates a directory unless it exists. An interrupted run leaves no partial directory.
 fn once(folder: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
     if folder.exists() {
         return Ok(());

@@ -2,7 +2,7 @@
 
 use crate::systems::{Bulk, Paced, Records};
 
-/// S1's load, which others start from.
+/// The load of S1, on which others are based.
 pub(crate) const BULK: Bulk = Bulk {
     records: Records {
         count: 1 << 20,
@@ -13,11 +13,11 @@ pub(crate) const BULK: Bulk = Bulk {
     linger_ms: 5,
 };
 
-/// What the systems do.
+/// A workload.
 #[derive(Clone, Copy)]
 pub(crate) enum Work {
     Bulk(Bulk),
-    /// Reads what was written just before; only the reading counts.
+    /// Reads what was just written. Only the read is measured.
     Drain(Bulk),
     OneAtATime(Records),
     Paced(Paced),
@@ -31,7 +31,7 @@ impl Work {
         }
     }
 
-    /// What is in the topic afterwards.
+    /// Returns the records that the topic holds afterwards.
     pub(crate) fn stored(&self) -> Records {
         match self {
             Work::Bulk(bulk) | Work::Drain(bulk) => bulk.records,
@@ -52,7 +52,7 @@ impl Work {
     }
 }
 
-/// `xtask floor` with these arguments.
+/// A baseline: `xtask floor` with these arguments.
 pub(crate) struct Floor {
     pub(crate) name: &'static str,
     pub(crate) arguments: &'static [&'static str],

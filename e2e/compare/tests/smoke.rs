@@ -1,4 +1,5 @@
-//! The comparison works, from the peers' registries to the document: a short S1 of all three systems.
+//! Smoke test of the whole benchmark, from fetching the tools to writing the document: a short S1
+//! on all three systems.
 
 use std::path::Path;
 use std::process::Command;

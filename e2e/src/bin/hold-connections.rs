@@ -1,6 +1,6 @@
-//! Opens connections to an address, says how many stayed open, and holds them until its standard
-//! input ends. A process of its own, so that its descriptors are not the test's.
-#![allow(clippy::print_stdout, reason = "the count is what it is for")]
+//! Opens connections to an address, prints how many stayed open, and holds them until stdin closes.
+//! Runs as a separate process so that it does not use up the test's file descriptors.
+#![allow(clippy::print_stdout, reason = "the count is the program's output")]
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -9,10 +9,9 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// What every HTTP/2 client says first: the preface and an empty SETTINGS frame.
+/// The HTTP/2 client preface, including an empty SETTINGS frame.
 const HELLO: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 
-/// How long one may wait to be accepted.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn main() -> Result<()> {
@@ -36,12 +35,13 @@ fn main() -> Result<()> {
     let mut connections = Vec::new();
     for _ in 0..count {
         let mut connection = TcpStream::connect(&address)?;
-        // A connection that was closed at once fails here, or is found out below.
+        // A connection that was closed immediately fails here or is detected below.
         if connection.write_all(HELLO).is_ok() {
             connections.push(connection);
         }
     }
-    // Whoever is taken is greeted, and whoever is not hears the end: after that all can be told apart.
+    // Wait until each connection has received either the server's preface (accepted) or EOF
+    // (rejected).
     for connection in &connections {
         connection.set_read_timeout(Some(PATIENCE))?;
         let _ = connection.peek(&mut [0]);
@@ -52,7 +52,7 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// Reads what has arrived; an end means that the other side has closed.
+/// Drains the received bytes. EOF means that the peer has closed the connection.
 fn is_open(connection: &mut TcpStream) -> std::io::Result<bool> {
     connection.set_nonblocking(true)?;
     let mut heard = [0; 1024];

@@ -1,4 +1,4 @@
-//! Resources as YAML, applied as a user applies them.
+//! Applying, patching, reading and deleting resources as a user would.
 
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams, TypeMeta};
 use kube::core::params::DeleteParams;
@@ -7,24 +7,23 @@ use serde_json::Value;
 
 use super::{Kubernetes, Object};
 
-/// Who the user is, for the API server.
+/// Field manager name for server-side apply.
 const FIELD_MANAGER: &str = "e2e";
 
-/// Why the API server did not take a resource.
+/// The API server's rejection of a resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
     /// HTTP status.
     pub code: u16,
-    /// What it said.
     pub message: String,
 }
 
 impl Kubernetes {
-    /// Applies one or more documents, server side, as the only manager of what they say. What they
-    /// do not say any more goes away; what somebody else manages is a conflict.
+    /// Applies one or more YAML documents with server-side apply, without forcing. Fields omitted
+    /// since the last apply are removed, and fields owned by another manager cause a conflict.
     ///
     /// # Errors
-    /// When the API server refuses one of them.
+    /// Fails if the API server rejects a document.
     pub async fn apply(&self, namespace: &str, yaml: &str) -> Result<(), Refusal> {
         for document in serde_yaml::Deserializer::from_str(yaml) {
             let document = Value::deserialize(document).expect("a test's own YAML can be read");
@@ -67,13 +66,13 @@ impl Kubernetes {
         }
     }
 
-    /// Asks for the deletion of a resource and does not wait for it. That it is gone is as well.
+    /// Requests deletion of a resource without waiting for it. A missing resource is not an error.
     pub async fn delete<K: Object>(&self, namespace: &str, name: &str) {
         self.delete_with::<K>(namespace, name, &DeleteParams::default())
             .await;
     }
 
-    /// The same with parameters, such as no time to stop.
+    /// Like `delete`, with parameters such as a zero grace period.
     pub async fn delete_with<K: Object>(&self, namespace: &str, name: &str, params: &DeleteParams) {
         let api = self.api::<K>(namespace);
         match self.ask(async || api.delete(name, params).await).await {
@@ -83,14 +82,14 @@ impl Kubernetes {
         }
     }
 
-    /// A resource that must be there.
+    /// Gets a resource. Panics if it does not exist.
     pub async fn get<K: Object>(&self, namespace: &str, name: &str) -> K {
         let api = self.api::<K>(namespace);
         let found = self.ask(async || api.get(name).await).await;
         found.unwrap_or_else(|error| panic!("getting {name}: {error}"))
     }
 
-    /// A resource that may be there.
+    /// Gets a resource if it exists.
     pub async fn find<K: Object>(&self, namespace: &str, name: &str) -> Option<K> {
         let api = self.api::<K>(namespace);
         let found = self.ask(async || api.get_opt(name).await).await;

@@ -8,15 +8,14 @@ use kube::api::ListParams;
 
 use super::{Kubernetes, NAMESPACE, Object};
 
-/// The UID of a resource.
 pub fn uid<K: Object>(object: &K) -> String {
     object
         .uid()
-        .expect("the API server gives every resource one")
+        .expect("every resource has a UID")
 }
 
 impl Kubernetes {
-    /// The pods or claims of a Cluster, by name.
+    /// Lists the pods or claims of a Cluster, ordered by name.
     pub async fn of_cluster<K: Object>(&self, cluster: &str) -> Vec<K> {
         let labels =
             format!("app.kubernetes.io/component=broker,app.kubernetes.io/instance={cluster}");
@@ -28,20 +27,21 @@ impl Kubernetes {
         listed.expect("they can be listed").items
     }
 
-    /// The first broker's pod, which is there.
+    /// Returns the first broker's pod, which must exist.
     pub async fn broker(&self, cluster: &str) -> Pod {
         self.get(NAMESPACE, &format!("{cluster}-0")).await
     }
 
-    /// Waits until another pod than that of `uid` is the broker, and is ready.
+    /// Waits until the first broker's pod has been replaced (its UID differs from `uid`) and is
+    /// ready.
     pub async fn replaced(&self, cluster: &str, uid: &str) -> Pod {
         let other = |pod: &Pod| pod.uid().as_deref() != Some(uid) && is_ready(pod);
-        let what = format!("is another pod than {uid} and ready");
+        let what = format!("has a UID other than {uid} and is ready");
         self.await_condition(NAMESPACE, &format!("{cluster}-0"), &what, other)
             .await
     }
 
-    /// What the cluster's Secret says, as text by key.
+    /// Returns the entries of the cluster's Secret as text.
     pub async fn secret(&self, cluster: &str) -> BTreeMap<String, String> {
         let name = headwater_crds::internal_secret_name(cluster);
         let secret: Secret = self.get(NAMESPACE, &name).await;

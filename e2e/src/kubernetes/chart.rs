@@ -1,4 +1,4 @@
-//! The chart: installed, upgraded and uninstalled as a user does it.
+//! Installing, upgrading and uninstalling the chart as a user would.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,16 +9,14 @@ use super::settings::content_tag;
 use super::{Kubernetes, NAMESPACE, Ran};
 use crate::program::repository;
 
-/// Name of the release.
 const RELEASE: &str = "headwater";
-/// How long Helm waits.
 const HELM_TIMEOUT: &str = "3m";
 
-/// Whether the release is there. It belongs to whoever has the turn.
+/// Whether the release is installed. Only the test that currently has access may change it.
 static INSTALLED: AtomicBool = AtomicBool::new(false);
 
 impl Kubernetes {
-    /// Brings an image to the nodes.
+    /// Loads an image archive onto the nodes.
     pub fn load_image(&self, archive: &Path) {
         let mut shell = Command::new("sh");
         shell
@@ -27,13 +25,13 @@ impl Kubernetes {
         run(shell.arg("load").arg(archive)).text();
     }
 
-    /// Bytes of the image's archive.
+    /// Returns the size of the image archive.
     pub fn image_bytes(&self) -> u64 {
         let metadata = std::fs::metadata(&self.settings.archive);
         metadata.expect("the archive is there").len()
     }
 
-    /// Begins with an empty namespace, whatever an earlier run has left.
+    /// Creates an empty namespace, removing anything left by an earlier run.
     pub(super) async fn fresh_namespace(&self) {
         if self.is_namespace(NAMESPACE).await {
             helm(&[
@@ -52,7 +50,8 @@ impl Kubernetes {
         self.create_namespace(NAMESPACE).await;
     }
 
-    /// Installs the chart and waits until the operator runs. Nothing to do if it is there.
+    /// Installs the chart and waits until the operator runs. Does nothing if it is already
+    /// installed.
     pub fn install(&self) {
         if INSTALLED.load(Ordering::Relaxed) {
             return;
@@ -61,7 +60,7 @@ impl Kubernetes {
         INSTALLED.store(true, Ordering::Relaxed);
     }
 
-    /// Installs or upgrades the chart with more arguments for Helm.
+    /// Installs or upgrades the chart with additional Helm arguments.
     pub fn upgrade(&self, arguments: &[&str]) -> Ran {
         Kubernetes::upgrade_to(repository(), &self.settings.tag, arguments)
     }
@@ -73,7 +72,7 @@ impl Kubernetes {
         self.load_image(&archive);
         INSTALLED.store(false, Ordering::Relaxed);
         Kubernetes::upgrade_to(checkout, &content_tag(&archive), &[]).text();
-        // The tag of the version is this checkout's again.
+        // Point the version tag back at this checkout's image.
         self.load_image(&self.settings.archive);
     }
 
@@ -87,14 +86,15 @@ impl Kubernetes {
         helm(&all)
     }
 
-    /// Uninstalls the chart, with more arguments for Helm, and waits until the operator is gone.
+    /// Uninstalls the chart with additional Helm arguments, and waits until the operator's pods are
+    /// gone.
     pub async fn uninstall(&self, arguments: &[&str]) {
         INSTALLED.store(false, Ordering::Relaxed);
         let mut all = vec!["uninstall", RELEASE, "-n", NAMESPACE];
         all.extend(["--wait", "--timeout", HELM_TIMEOUT]);
         all.extend(arguments);
         helm(&all).text();
-        self.eventually("the operator's pods go", async || {
+        self.eventually("the operator's pods are deleted", async || {
             self.operator_pods().await.is_empty().then_some(())
         })
         .await;

@@ -1,11 +1,11 @@
-//! Programs that a user runs.
+//! Runs command-line tools as a user would.
 
 use std::path::Path;
 use std::process::{Command, Output};
 
 use crate::headwater_at_home;
 
-/// A command that has ended.
+/// The result of a finished command.
 #[derive(Debug)]
 pub struct Ran {
     what: String,
@@ -13,7 +13,7 @@ pub struct Ran {
 }
 
 impl Ran {
-    /// What it said, if it did what it was asked to.
+    /// Asserts that the command succeeded and returns its stdout.
     #[track_caller]
     pub fn text(self) -> String {
         assert!(
@@ -26,29 +26,26 @@ impl Ran {
         self.stdout()
     }
 
-    /// What it said to people, if it did not do it.
+    /// Asserts that the command failed and returns its stderr.
     #[track_caller]
     pub fn refusal(self) -> String {
         assert!(
             !self.output.status.success(),
-            "{} should have been refused:\n{}",
+            "{} should have failed:\n{}",
             self.what,
             self.stdout()
         );
         self.stderr()
     }
 
-    /// Whether it did what it was asked to.
     pub fn succeeded(&self) -> bool {
         self.output.status.success()
     }
 
-    /// What it said to programs.
     pub fn stdout(&self) -> String {
         String::from_utf8_lossy(&self.output.stdout).into_owned()
     }
 
-    /// What it said to people.
     pub fn stderr(&self) -> String {
         String::from_utf8_lossy(&self.output.stderr).into_owned()
     }
@@ -64,14 +61,14 @@ pub fn helm(arguments: &[&str]) -> Ran {
     run(Command::new("helm").args(arguments))
 }
 
-/// Runs `headwater` with the settings in `home`.
+/// Runs `headwater` with `home` as its configuration directory.
 pub fn headwater(home: &Path, arguments: &[&str]) -> Ran {
     let output = tokio::task::block_in_place(|| headwater_at_home(home, arguments));
     let what = format!("headwater {}", arguments.join(" "));
     Ran { what, output }
 }
 
-/// Runs a command to its end while the runtime's other tasks go on.
+/// Runs a command to completion without blocking the runtime's other tasks.
 pub(super) fn run(command: &mut Command) -> Ran {
     let what = format!("{command:?}");
     let output = tokio::task::block_in_place(|| command.output());

@@ -1,4 +1,4 @@
-//! What a person would look at next when a test has waited in vain.
+//! Diagnostics that are printed when a wait times out.
 
 use std::fmt::Write as _;
 
@@ -8,13 +8,13 @@ use kube::api::{ListParams, LogParams};
 
 use super::{Kubernetes, NAMESPACE};
 
-/// Events that are shown of a namespace.
+/// Maximum number of events printed per namespace.
 const EVENTS_MAX: usize = 60;
-/// Lines that are shown of a log.
+/// Maximum number of lines printed per log.
 const LOG_LINES_MAX: i64 = 60;
 
 impl Kubernetes {
-    /// Events, pods and logs of a namespace and of the operator's.
+    /// Returns the events, pods and logs of `namespace` and of the operator's namespace.
     pub(super) async fn diagnosis(&self, namespace: &str) -> String {
         let mut text = String::new();
         let mut namespaces = vec![namespace];

@@ -1,4 +1,4 @@
-//! What the operator tells of a resource.
+//! Kubernetes events that the operator emits for a resource.
 
 use k8s_openapi::api::core::v1::Event;
 use kube::api::ListParams;
@@ -6,7 +6,7 @@ use kube::api::ListParams;
 use super::{Kubernetes, Object};
 
 impl Kubernetes {
-    /// The notes of all events of a reason about a resource of that name.
+    /// Returns the messages of all events with `reason` for the named resource.
     pub async fn events<K: Object>(
         &self,
         namespace: &str,
@@ -26,7 +26,7 @@ impl Kubernetes {
             .collect()
     }
 
-    /// Waits for an event of a reason about a resource, and gives its note.
+    /// Waits for an event with `reason` for the named resource, and returns its message.
     pub async fn await_event<K: Object>(
         &self,
         namespace: &str,

@@ -1,4 +1,4 @@
-//! A port of this machine that leads to a broker or to another Service.
+//! Port forwarding from this machine to a broker or another Service.
 
 use std::fs::File;
 use std::net::{Ipv4Addr, TcpStream};
@@ -13,10 +13,10 @@ use super::{Kubernetes, NAMESPACE};
 use crate::Program;
 use crate::free_port;
 
-/// How long a forwarding program may take to listen.
+/// Maximum time for a forwarding process to start listening.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A program that forwards a port. It ends when this is dropped.
+/// A port-forwarding process. Killed on drop.
 pub struct Forward {
     program: Child,
     port: u16,
@@ -24,7 +24,7 @@ pub struct Forward {
 }
 
 impl Kubernetes {
-    /// Forwards to a Cluster by `headwater k8s port-forward`, which outlives the pod.
+    /// Forwards to a Cluster with `headwater k8s port-forward`, which survives pod restarts.
     pub async fn forward(&self, cluster: &str) -> Forward {
         let port = free_port();
         let mut command = Command::new(Program::Cli.path());
@@ -34,13 +34,13 @@ impl Kubernetes {
         Forward::start(command, port).await
     }
 
-    /// Forwards to a port of a Service by kubectl; ends with the pod that it has chosen.
+    /// Forwards to a Service port with kubectl, which exits when the selected pod does.
     pub async fn kubectl_forward(&self, service: &str, service_port: u16) -> Forward {
         self.kubectl_forward_from(free_port(), service, service_port)
             .await
     }
 
-    /// The same from a certain port of this machine.
+    /// Like `kubectl_forward`, from the given local port.
     pub async fn kubectl_forward_from(
         &self,
         port: u16,
@@ -87,12 +87,12 @@ impl Forward {
         format!("127.0.0.1:{}", self.port)
     }
 
-    /// A client that tries again quickly.
+    /// Connects a client with a short retry backoff.
     pub async fn client(&self) -> Client {
         connect(&self.endpoint()).await
     }
 
-    /// What the program has said.
+    /// Returns the output of the process.
     pub fn log(&self) -> String {
         std::fs::read_to_string(self.log.path()).unwrap_or_default()
     }
@@ -100,16 +100,16 @@ impl Forward {
 
 impl Drop for Forward {
     fn drop(&mut self) {
-        // It may have ended by itself, which is as good.
+        // The process may already have exited.
         let _ = self.program.kill();
         let _ = self.program.wait();
         if std::thread::panicking() {
-            eprintln!("what the port forwarding said:\n{}", self.log());
+            eprintln!("port forwarding log:\n{}", self.log());
         }
     }
 }
 
-/// A client that tries again quickly.
+/// Connects a client with a short retry backoff.
 pub(super) async fn connect(endpoint: &str) -> Client {
     let pause = Duration::from_millis(20);
     let config = ClientConfig::new(endpoint).backoff(pause, pause * 5);

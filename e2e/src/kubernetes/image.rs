@@ -6,15 +6,13 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tar::{Builder, Header};
 
-/// An image, packed.
 pub(super) struct Packed {
-    /// The archive.
     pub(super) bytes: Vec<u8>,
-    /// Name with a tag that no other content has.
+    /// Image name with a content-derived tag.
     pub(super) reference: String,
 }
 
-/// Packs a program that needs nothing but the kernel; it is `/<name>` and what the image runs.
+/// Packs a statically linked program as `/<name>`, the image's entrypoint.
 pub(super) fn pack(name: &str, program: &[u8]) -> Packed {
     let layer = tar(&[(name, program, 0o755)]);
     let layer_hash = sha256(&layer);
@@ -49,7 +47,7 @@ pub(super) fn pack(name: &str, program: &[u8]) -> Packed {
     }
 }
 
-/// Files with their modes; the same files give the same bytes.
+/// Builds a reproducible tar archive from paths, contents and modes.
 fn tar(files: &[(&str, &[u8], u32)]) -> Vec<u8> {
     let mut tar = Builder::new(Vec::new());
     for (path, content, mode) in files {
@@ -58,12 +56,12 @@ fn tar(files: &[(&str, &[u8], u32)]) -> Vec<u8> {
         header.set_mode(*mode);
         header.set_mtime(0);
         let appended = tar.append_data(&mut header, path, *content);
-        appended.expect("memory takes it");
+        appended.expect("writing to memory cannot fail");
     }
-    tar.into_inner().expect("memory takes it")
+    tar.into_inner().expect("writing to memory cannot fail")
 }
 
-/// SHA-256 in hexadecimal digits.
+/// Returns the SHA-256 digest in hex.
 fn sha256(bytes: &[u8]) -> String {
     let mut digits = String::new();
     for byte in Sha256::digest(bytes) {

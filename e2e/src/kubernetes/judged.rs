@@ -1,4 +1,4 @@
-//! What the operator says of a resource.
+//! Reading and waiting for the status conditions of a resource.
 
 use headwater_crds::{Cluster, READY, RECONCILING, Reason, STALLED, Topic, condition};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
@@ -7,16 +7,16 @@ use super::{Kubernetes, Object};
 
 /// A resource whose status has conditions.
 pub trait Judged: Object {
-    /// The conditions.
     fn conditions(&self) -> &[Condition];
 
-    /// `Ready`, if it is about the present spec.
+    /// Returns the `Ready` condition if it reflects the current generation.
     fn verdict(&self) -> Option<&Condition> {
         let ready = condition(self.conditions(), READY)?;
         (ready.observed_generation == self.meta().generation).then_some(ready)
     }
 
-    /// Whether all is as the present spec asks, and nothing says otherwise.
+    /// Returns whether `Ready` is true for the current generation, and `Reconciling` and `Stalled`
+    /// are false.
     fn is_ready(&self) -> bool {
         let is_false = |kind| {
             condition(self.conditions(), kind).is_some_and(|condition| condition.status == "False")
@@ -42,13 +42,13 @@ impl Judged for Topic {
 }
 
 impl Kubernetes {
-    /// Waits until a resource is as its present spec asks.
+    /// Waits until a resource is ready at its current generation.
     pub async fn ready<K: Judged>(&self, namespace: &str, name: &str) -> K {
         self.await_condition(namespace, name, "is Ready", K::is_ready)
             .await
     }
 
-    /// Waits until a resource is not ready for a reason, and gives the message.
+    /// Waits until `Ready` is false with `reason`, and returns the message.
     pub async fn not_ready<K: Judged>(
         &self,
         namespace: &str,
@@ -59,8 +59,8 @@ impl Kubernetes {
             .await
     }
 
-    /// The same with words that the message must come to hold: what a program says before it ends may come at its second
-    /// try.
+    /// Like `not_ready`, but also waits until the message contains `words`. A container's
+    /// termination message may appear only after its second attempt.
     pub async fn not_ready_saying<K: Judged>(
         &self,
         namespace: &str,
@@ -77,7 +77,7 @@ impl Kubernetes {
         };
         let what = format!("is not ready for {}, saying '{words}'", reason.as_str());
         let object = self.await_condition(namespace, name, &what, stands).await;
-        let verdict = object.verdict().expect("it was looked at");
+        let verdict = object.verdict().expect("the wait checked it");
         verdict.message.clone()
     }
 }

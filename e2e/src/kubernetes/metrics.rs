@@ -1,4 +1,4 @@
-//! The operator's own numbers.
+//! The operator's Prometheus metrics.
 
 use std::collections::BTreeMap;
 
@@ -7,16 +7,16 @@ use kube::ResourceExt as _;
 use super::commands::kubectl;
 use super::{Kubernetes, NAMESPACE};
 
-/// Counters of the operator by name and labels, as they stand in its metrics.
+/// The operator's counters, keyed by name and labels as exposed.
 #[derive(Clone, Debug, Default)]
 pub struct Counters(BTreeMap<String, f64>);
 
 impl Kubernetes {
-    /// What the one operator counts.
+    /// Scrapes the counters of the operator, which must have exactly one pod.
     pub async fn counters(&self) -> Counters {
         let pods = self.operator_pods().await;
         let [pod] = pods.as_slice() else {
-            panic!("there is not one operator but {}", pods.len());
+            panic!("expected one operator pod, found {}", pods.len());
         };
         let path = format!(
             "/api/v1/namespaces/{NAMESPACE}/pods/{}:7680/proxy/metrics",
@@ -29,7 +29,7 @@ impl Kubernetes {
         .await
     }
 
-    /// Bytes of memory that the operator's container works with, as the kubelet measures it.
+    /// Returns the working set of the operator's container, as measured by the kubelet.
     pub async fn operator_memory_bytes(&self) -> u64 {
         let pods = self.operator_pods().await;
         let pod = pods.first().expect("there is an operator");
@@ -59,13 +59,12 @@ impl Counters {
         Counters(pairs.collect())
     }
 
-    /// The sum of a counter over the label sets that hold all of `labels`, such as
-    /// `kind="Topic"`.
+    /// Sums a counter over the label sets that contain all of `labels`, such as `kind="Topic"`.
     pub fn sum(&self, name: &str, labels: &[&str]) -> f64 {
         self.select(name, |set| labels.iter().all(|label| set.contains(label)))
     }
 
-    /// Writes to the API server, but for the Lease by which operators elect one.
+    /// Returns the number of writes to the API server, excluding the leader election Lease.
     pub fn writes(&self) -> f64 {
         let reads = ["method=\"GET\"", "resource=\"leases\""];
         self.select("headwater_operator_kubernetes_requests_total", |set| {
@@ -81,7 +80,7 @@ impl Counters {
         chosen.map(|(_, value)| value).sum()
     }
 
-    /// What was counted by name and labels since `before`, in the order of the names.
+    /// Returns the increase of each counter that changed since `before`, ordered by name.
     pub fn since(&self, before: &Counters) -> Vec<(String, f64)> {
         let grown = self.0.iter().filter_map(|(name, value)| {
             let old = before.0.get(name).copied().unwrap_or_default();

@@ -1,11 +1,11 @@
-//! A Kubernetes with the chart installed, and the words to make promises about it.
+//! Test harness for a Kubernetes cluster with the chart installed.
 //!
-//! Everything is done as a user would do it: resources are applied, programs are run, records go
-//! through a forwarded port. Nothing assumes more of the Kubernetes than a kubeconfig, a default
-//! StorageClass, and the variables that `settings` reads.
+//! Tests act as a user would: they apply resources, run programs and send records through a
+//! forwarded port. The harness assumes only a kubeconfig, a default StorageClass and the
+//! environment variables that `settings` reads.
 //!
-//! All tests share one Kubernetes and one installed chart. Tests that keep to their own resources run side by side; the
-//! others take turns.
+//! All tests share one cluster and one chart release. Tests that touch only their own resources run
+//! concurrently; the others run exclusively.
 
 mod apply;
 mod brokers;
@@ -52,10 +52,11 @@ pub use self::versitygw::ObjectStorage;
 use self::settings::Settings;
 use crate::{Tool, require};
 
-/// Where the chart is installed and Clusters are. It enforces restricted Pod Security.
+/// The namespace of the chart release and the Clusters. It enforces the restricted Pod Security
+/// profile.
 pub const NAMESPACE: &str = "headwater";
 
-/// A namespaced resource with a type of its own.
+/// A statically typed, namespaced resource.
 pub trait Object:
     kube::Resource<DynamicType = (), Scope = NamespaceResourceScope>
     + Clone
@@ -74,7 +75,7 @@ impl<K> Object for K where
 {
 }
 
-/// The Kubernetes, for as long as this test has its turn.
+/// One test's shared or exclusive access to the Kubernetes cluster.
 pub struct Kubernetes {
     client: Client,
     settings: &'static Settings,
@@ -82,25 +83,26 @@ pub struct Kubernetes {
     _turn: SemaphorePermit<'static>,
 }
 
-/// Whose turn it is. Fair, and not poisoned by a test that fails.
+/// Controls shared and exclusive access. A semaphore is fair and is not poisoned by a failing test.
 static TURNS: Semaphore = Semaphore::const_new(SIDE_BY_SIDE as usize);
 const SIDE_BY_SIDE: u32 = 4;
-/// Held while the chart is installed.
+/// Held while the chart is being installed.
 static PREPARING: Mutex<()> = Mutex::const_new(());
 
-/// How far the preparation of this process is: a failed one is not tried again by every test.
+/// State of the once-per-process setup, so that a failed setup is not retried by every test.
 static PREPARED: AtomicU8 = AtomicU8::new(NOT_YET);
 const NOT_YET: u8 = 0;
 const BEGUN: u8 = 1;
 const DONE: u8 = 2;
 
 impl Kubernetes {
-    /// Waits until no other test runs, with the chart installed.
+    /// Acquires exclusive access and ensures that the chart is installed.
     pub async fn start() -> Kubernetes {
         Kubernetes::take(SIDE_BY_SIDE).await
     }
 
-    /// The same for a test that runs beside others: it leaves the operator, the chart and their resources alone.
+    /// Like `start`, but with shared access. The test must not disturb the operator, the chart or
+    /// other tests' resources.
     pub async fn share() -> Kubernetes {
         Kubernetes::take(1).await
     }
@@ -114,9 +116,9 @@ impl Kubernetes {
         );
         let turn = TURNS.acquire_many(turns).await.expect("it is never closed");
         let _preparing = PREPARING.lock().await;
-        // Another test may have installed it already, which is as well.
+        // Another test may already have installed the provider.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        // A client belongs to the runtime that made it, so each test has its own.
+        // A client is tied to the runtime that created it, so each test has its own.
         let client = Client::try_default()
             .await
             .expect("KUBECONFIG names a Kubernetes");
@@ -131,7 +133,7 @@ impl Kubernetes {
         kube
     }
 
-    /// Loads the image and makes an empty namespace, once in a process.
+    /// Loads the image and creates an empty namespace, once per process.
     async fn prepare(&self) {
         match PREPARED.swap(BEGUN, Ordering::Relaxed) {
             NOT_YET => {
@@ -139,18 +141,18 @@ impl Kubernetes {
                 self.load_image(&self.settings.archive);
                 self.fresh_namespace().await;
             }
-            BEGUN => panic!("the Kubernetes could not be prepared, as an earlier test says"),
+            BEGUN => panic!("Kubernetes setup failed in an earlier test"),
             _ => {}
         }
         PREPARED.store(DONE, Ordering::Relaxed);
     }
 
-    /// Resources of a namespace.
+    /// Returns the API for resources in `namespace`.
     pub fn api<K: Object>(&self, namespace: &str) -> Api<K> {
         Api::namespaced(self.client.clone(), namespace)
     }
 
-    /// Resources that are in no namespace.
+    /// Returns the API for cluster-scoped resources.
     pub fn everywhere<K>(&self) -> Api<K>
     where
         K: kube::Resource<DynamicType = ()>,

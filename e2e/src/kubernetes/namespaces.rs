@@ -1,4 +1,4 @@
-//! Namespaces of a test's own.
+//! Per-test namespaces.
 
 use std::panic::AssertUnwindSafe;
 
@@ -15,8 +15,8 @@ use super::Kubernetes;
 const TEST_LABEL: &str = "headwater.dev/e2e";
 
 impl Kubernetes {
-    /// Runs a test with a namespace of its own, which enforces restricted Pod Security. However the
-    /// test ends, the namespace is deleted, and is really gone when this returns.
+    /// Runs a test in its own namespace, which enforces the restricted Pod Security profile. The
+    /// namespace is fully deleted before this returns, even if the test panics.
     pub async fn with_namespace<T>(&self, name: &str, test: impl AsyncFnOnce(&str) -> T) -> T {
         let namespace = format!("e2e-{name}-{:04x}", rand::random::<u16>());
         self.create_namespace(&namespace).await;
@@ -27,7 +27,7 @@ impl Kubernetes {
                 value
             }
             Err(panic) => {
-                // Whether it goes is not what this test has failed for.
+                // A failure to delete the namespace must not mask the test's panic.
                 let _ = AssertUnwindSafe(self.delete_namespace(&namespace))
                     .catch_unwind()
                     .await;
@@ -41,14 +41,14 @@ impl Kubernetes {
             "name": name,
             "labels": {"pod-security.kubernetes.io/enforce": "restricted", TEST_LABEL: "true"},
         }}))
-        .expect("it is one");
+        .expect("a valid Namespace");
         let api = self.everywhere::<Namespace>();
         if let Err(error) = api.create(&PostParams::default(), &namespace).await {
             panic!("creating namespace {name}: {error}");
         }
     }
 
-    /// Panics if the namespace exists and no test has created it.
+    /// Panics if the namespace exists and was not created by a test.
     pub(super) async fn refuse_foreign_namespace(&self, name: &str) {
         let found = self.everywhere::<Namespace>().get_opt(name).await;
         let found = found.expect("namespaces can be read");
@@ -58,13 +58,12 @@ impl Kubernetes {
         );
     }
 
-    /// Whether there is such a namespace.
     pub async fn is_namespace(&self, name: &str) -> bool {
         let found = self.everywhere::<Namespace>().get_opt(name).await;
         found.expect("namespaces can be read").is_some()
     }
 
-    /// Deletes a namespace and waits until it is gone. One that is gone already is as well.
+    /// Deletes a namespace and waits until it is gone. A missing namespace is not an error.
     pub async fn delete_namespace(&self, name: &str) {
         let api = self.everywhere::<Namespace>();
         match api.delete(name, &DeleteParams::default()).await {
@@ -77,7 +76,7 @@ impl Kubernetes {
             Ok(Some(namespace)) => Err(format!("{:#?}", namespace.status)),
             Err(error) => Err(error.to_string()),
         };
-        self.until(&format!("namespace {name} goes"), name, gone)
+        self.until(&format!("namespace {name} is deleted"), name, gone)
             .await;
     }
 }

@@ -1,4 +1,4 @@
-//! The operator, as one looks at it and does away with it.
+//! Inspecting and disrupting the operator.
 
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::Pod;
@@ -11,13 +11,13 @@ use super::{Kubernetes, NAMESPACE};
 
 /// Selects the operator's pods.
 const OPERATOR_LABELS: &str = "app.kubernetes.io/component=operator";
-/// By which operators elect the one that acts.
+/// Name of the leader election Lease.
 const LEASE: &str = "headwater-operator";
-/// How long somebody who does nothing holds the Lease.
+/// Duration for which a fake holder takes the Lease.
 const DEPOSED_SECONDS: u32 = 5;
 
 impl Kubernetes {
-    /// The operator's pods that are not on their way out.
+    /// Returns the operator's pods that are not terminating.
     pub async fn operator_pods(&self) -> Vec<Pod> {
         let params = ListParams::default().labels(OPERATOR_LABELS);
         let api = self.api::<Pod>(NAMESPACE);
@@ -27,7 +27,7 @@ impl Kubernetes {
         pods
     }
 
-    /// How often the operator's container was started again in its present pod.
+    /// Returns the restart count of the operator's container in its current pod.
     pub async fn operator_restarts(&self) -> i32 {
         let pods = self.operator_pods().await;
         let status = pods.first().and_then(|pod| pod.status.as_ref());
@@ -36,7 +36,7 @@ impl Kubernetes {
         container.map_or(0, |container| container.restart_count)
     }
 
-    /// Deletes the operator's pod with no time to stop; its Deployment makes another one.
+    /// Deletes the operator's pod with no grace period. Its Deployment creates a new one.
     pub async fn kill_operator(&self) {
         for pod in self.operator_pods().await {
             let at_once = DeleteParams::default().grace_period(0);
@@ -45,8 +45,8 @@ impl Kubernetes {
         }
     }
 
-    /// Takes the Lease away from the operator, which then stops without finishing what it does.
-    /// It has to wait until the Lease is free.
+    /// Takes the Lease from the operator, which then stops without finishing its work and must wait
+    /// for the Lease to expire.
     pub async fn depose_operator(&self) {
         let somebody = json!({"spec": {
             "holderIdentity": "somebody-who-does-nothing",

@@ -1,11 +1,11 @@
-//! An API server that is away for a while.
+//! A temporary outage of the API server.
 
 use std::process::Command;
 
 use super::commands::run;
 use super::settings::set;
 
-/// The commands that stop the control plane and start it again. It is started when this is dropped.
+/// The commands that stop and start the control plane. Restarts it on drop.
 pub struct ApiOutage {
     start: String,
     under_way: bool,
@@ -27,13 +27,13 @@ impl ApiOutage {
         }
     }
 
-    /// Takes the API server away.
+    /// Stops the API server.
     pub fn begin(&mut self) {
         self.under_way = true;
         shell(&self.stop).text();
     }
 
-    /// Brings it back.
+    /// Starts the API server again.
     pub fn end(&mut self) {
         shell(&self.start).text();
         self.under_way = false;

@@ -1,15 +1,15 @@
-//! Records that are checked.
+//! Producing records and verifying them.
 
 use bytes::Bytes;
 use headwater_client::{Client, ProducerConfig, ProducerRecord};
 
 use crate::{History, read_all};
 
-/// Faults of a history that are shown.
+/// Maximum number of history violations printed.
 const FAULTS_MAX: usize = 10;
 
-/// Sends `count` records that no other call sends, to all partitions in turn, and waits until all
-/// are acknowledged.
+/// Sends `count` unique records round-robin to all partitions, and waits until all are
+/// acknowledged.
 pub async fn produce(client: &Client, topic: &str, partitions: u32, count: u32) -> History {
     let producer = client
         .producer(ProducerConfig::new())
@@ -25,19 +25,20 @@ pub async fn produce(client: &Client, topic: &str, partitions: u32, count: u32) 
     let mut history = History::default();
     for (value, delivery) in sent {
         let stored = delivery.await.expect("it is stored");
-        let offset = stored.offset.expect("acks are asked for");
+        let offset = stored.offset.expect("acks are enabled");
         history.acked(stored.partition, offset, value);
     }
     producer.close().await.expect("all is stored");
     history
 }
 
-/// Reads a topic from its start: everything acknowledged is there, once, where it was put.
+/// Reads a topic from the start and asserts that every acknowledged record appears exactly once, at
+/// its offset.
 pub async fn expect_intact(client: &Client, topic: &str, history: &History) {
     let faults = history.faults(&read_all(client, topic).await);
     assert!(
         faults.is_empty(),
-        "{} faults in {topic}, the first: {:#?}",
+        "{} violations in {topic}, the first: {:#?}",
         faults.len(),
         &faults[..faults.len().min(FAULTS_MAX)]
     );

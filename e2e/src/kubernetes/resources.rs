@@ -1,4 +1,4 @@
-//! Clusters and Topics of tests.
+//! Cluster and Topic fixtures.
 
 use headwater_crds::Cluster;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
@@ -6,15 +6,15 @@ use kube::ResourceExt as _;
 
 use super::{Kubernetes, NAMESPACE};
 
-/// The Cluster that tests share which leave its pod alone.
+/// Name of the Cluster shared by tests that do not disturb its pod.
 pub const SHARED: &str = "shared";
 
-/// A Cluster with that spec, which is written as `{storage: {size: 1Gi}}`.
+/// Returns the manifest of a Cluster with a spec such as `{storage: {size: 1Gi}}`.
 pub fn cluster(name: &str, spec: &str) -> String {
     resource("Cluster", name, spec)
 }
 
-/// A Topic with that spec, which is written as `{clusterRef: {name: demo}}`.
+/// Returns the manifest of a Topic with a spec such as `{clusterRef: {name: demo}}`.
 pub fn topic(name: &str, spec: &str) -> String {
     resource("Topic", name, spec)
 }
@@ -27,7 +27,7 @@ fn resource(kind: &str, name: &str, spec: &str) -> String {
 }
 
 impl Kubernetes {
-    /// Makes sure that the shared Cluster is there, as small as a Cluster is.
+    /// Ensures that the minimal shared Cluster exists.
     pub async fn shared(&self) -> Cluster {
         self.start_cluster(SHARED, "{storage: {size: 1Gi}}").await
     }
@@ -40,7 +40,7 @@ impl Kubernetes {
         self.ready(NAMESPACE, name).await
     }
 
-    /// Deletes a Cluster with all it had, and does not wait: no name is used twice.
+    /// Deletes a Cluster with its claims and Secret. Does not wait, because names are never reused.
     pub async fn discard_cluster(&self, name: &str) {
         let secret = headwater_crds::internal_secret_name(name);
         self.delete::<Cluster>(NAMESPACE, name).await;
@@ -51,7 +51,7 @@ impl Kubernetes {
         self.delete::<Secret>(NAMESPACE, &secret).await;
     }
 
-    /// The UUID of a Cluster that is ready.
+    /// Waits until a Cluster is ready and returns its UUID.
     pub async fn cluster_id(&self, name: &str) -> String {
         let cluster: Cluster = self.ready(NAMESPACE, name).await;
         let status = cluster.status.as_ref();

@@ -1,4 +1,4 @@
-//! What whoever runs the tests may set.
+//! Harness settings from environment variables.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,22 +8,22 @@ use serde_json::Value;
 
 use crate::program::target_folder;
 
-/// Loads an image if nothing else is said; the archive's path is its last argument.
+/// Default command for loading an image. The archive's path is appended as the last argument.
 const LOAD_DEFAULT: &str = "kind load image-archive";
 
-/// What whoever runs the tests may set.
 #[derive(Clone, Debug)]
 pub(super) struct Settings {
-    /// `HEADWATER_E2E_IMAGE`, the archive that `cargo xtask image` wrote; its usual place if unset.
+    /// `HEADWATER_E2E_IMAGE`: the archive written by `cargo xtask image`. Defaults to that
+    /// command's output path.
     pub(super) archive: PathBuf,
-    /// `HEADWATER_E2E_TAG`, the tag to run; the archive's own, of its content, if unset.
+    /// `HEADWATER_E2E_TAG`: the tag to run. Defaults to the archive's content tag.
     pub(super) tag: String,
-    /// `HEADWATER_E2E_LOAD`, a command that brings an archive to the nodes.
+    /// `HEADWATER_E2E_LOAD`: a command that loads an archive onto the nodes.
     pub(super) load: String,
 }
 
 impl Settings {
-    /// The same in all tests of this process, whatever happens to the archive meanwhile.
+    /// Returns the settings, which are read once per process even if the archive changes later.
     pub(super) fn get() -> &'static Settings {
         static SETTINGS: OnceLock<Settings> = OnceLock::new();
         SETTINGS.get_or_init(Settings::from_env)
@@ -36,7 +36,7 @@ impl Settings {
         );
         assert!(
             archive.is_file(),
-            "{} is not there: make it by `cargo xtask image`, or name one in HEADWATER_E2E_IMAGE",
+            "{} does not exist: build it with `cargo xtask image`, or set HEADWATER_E2E_IMAGE",
             archive.display()
         );
         let tag = set("HEADWATER_E2E_TAG").unwrap_or_else(|| content_tag(&archive));
@@ -45,14 +45,14 @@ impl Settings {
     }
 }
 
-/// A variable that is set to something.
+/// Returns an environment variable if it is set and not empty.
 pub(super) fn set(variable: &str) -> Option<String> {
     std::env::var(variable)
         .ok()
         .filter(|value| !value.is_empty())
 }
 
-/// The tag that says what is in an archive, and not only its version.
+/// Returns the archive's content-derived tag, as opposed to its version tag.
 pub(super) fn content_tag(archive: &Path) -> String {
     let mut tar = Command::new("tar");
     tar.arg("-xOf").arg(archive).arg("manifest.json");
@@ -64,5 +64,5 @@ pub(super) fn content_tag(archive: &Path) -> String {
         .filter_map(|name| name.as_str()?.rsplit_once(':'));
     let mut tags = tags.map(|(_, tag)| tag);
     let found = tags.find(|tag| tag.contains('-'));
-    found.expect("one of them is of the content").to_owned()
+    found.expect("the archive has a content tag").to_owned()
 }

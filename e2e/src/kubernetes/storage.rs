@@ -1,4 +1,4 @@
-//! Volumes that can grow, and volumes that cannot, wherever the tests run.
+//! Expandable and non-expandable volumes on any test cluster.
 
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim};
 use k8s_openapi::api::storage::v1::StorageClass;
@@ -12,17 +12,15 @@ use super::{Kubernetes, NAMESPACE};
 /// Marks the default StorageClass.
 const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
 
-/// Whether claims of a class may grow.
+/// Whether a StorageClass allows volume expansion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Growth {
-    /// They may.
     Allowed,
-    /// The API server refuses it.
     Refused,
 }
 
 impl Kubernetes {
-    /// Makes a StorageClass like the default one but for growth.
+    /// Creates a copy of the default StorageClass with the given expansion setting.
     pub async fn storage_class(&self, name: &str, growth: Growth) {
         let api = self.everywhere::<StorageClass>();
         let classes = api.list(&ListParams::default()).await;
@@ -45,7 +43,7 @@ impl Kubernetes {
         created.expect("a StorageClass can be made");
     }
 
-    /// Deletes a StorageClass that was made by a test.
+    /// Deletes a StorageClass that a test created.
     pub async fn delete_storage_class(&self, name: &str) {
         let api = self.everywhere::<StorageClass>();
         match api.delete(name, &DeleteParams::default()).await {
@@ -55,8 +53,8 @@ impl Kubernetes {
         }
     }
 
-    /// Does for a claim what a resizer does: volumes of simple provisioners are directories, which
-    /// nobody makes larger. Where there is a real one, it comes to the same.
+    /// Acts as the volume resizer for a claim, because simple provisioners use directories and
+    /// never resize them. With a real resizer, the result is the same.
     pub async fn resize_as_asked(&self, claim: &str) {
         let claims = self.api::<PersistentVolumeClaim>(NAMESPACE);
         let found: PersistentVolumeClaim = self.get(NAMESPACE, claim).await;

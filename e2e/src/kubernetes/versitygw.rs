@@ -1,4 +1,4 @@
-//! An S3 server in the Kubernetes: versitygw, as an image of its own.
+//! Runs versitygw as an S3 server in the Kubernetes cluster, from its own image.
 
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Secret, Service};
@@ -11,18 +11,18 @@ use crate::{Account, Versitygw};
 const NAME: &str = "versitygw";
 const PORT: u16 = 7070;
 
-/// A server with one bucket, whose objects go with its pod.
+/// An S3 server with one bucket. Its objects are lost with its pod.
 pub struct ObjectStorage {
-    /// Who may do everything.
+    /// The root account.
     pub account: Account,
-    /// Where it listens, for what is in the Kubernetes.
+    /// The in-cluster URL.
     pub endpoint: String,
-    /// The bucket.
     pub bucket: &'static str,
 }
 
 impl Kubernetes {
-    /// Starts a server, as restricted as Pod Security can be, and waits for it.
+    /// Starts a server that complies with the restricted Pod Security profile, and waits until it
+    /// is available.
     pub async fn object_storage(&self) -> ObjectStorage {
         let program = std::fs::read(Versitygw::program()).expect("the program can be read");
         let image = pack(NAME, &program);
@@ -50,7 +50,7 @@ impl Kubernetes {
 }
 
 impl ObjectStorage {
-    /// A `spec.tier` with these credentials, and all keys below a prefix.
+    /// Returns a `spec.tier` with the given key prefix and credentials Secret.
     pub fn tier(&self, prefix: &str, secret: &str) -> String {
         let ObjectStorage {
             endpoint, bucket, ..
@@ -61,7 +61,7 @@ impl ObjectStorage {
         )
     }
 
-    /// A Secret with the credentials, as a Cluster takes it.
+    /// Returns the manifest of a credentials Secret in the format that a Cluster expects.
     pub fn secret(&self, name: &str) -> String {
         let Account { access, secret } = &self.account;
         format!(
@@ -73,7 +73,7 @@ impl ObjectStorage {
     fn manifests(&self, image: &str) -> String {
         let secret = self.secret(NAME);
         let bucket = self.bucket;
-        // A bucket is a folder in the server's folder; the second mount makes it.
+        // A bucket is a subdirectory of the server's root. The second mount creates it.
         format!(
             r#"---
 {secret}

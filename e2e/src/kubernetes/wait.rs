@@ -1,18 +1,17 @@
-//! Waiting, with a bound, and with everything that explains why it was in vain.
+//! Bounded waits that print diagnostics on timeout.
 
 use headwater_wait::Wait;
 use k8s_openapi::api::apps::v1::Deployment;
 
 use super::{Kubernetes, NAMESPACE, Object};
 
-/// No wait of a healthy Kubernetes is nearly as long.
+/// Far longer than any wait on a healthy cluster.
 const WAIT: Wait = Wait::seconds(180).every_ms(100);
-/// How long an API server that should be there may fail.
+/// Time for which transient API server errors are retried.
 const API_RETRY: Wait = Wait::seconds(30).every_ms(100);
 
 impl Kubernetes {
-    /// Waits until a resource is as `holds` wants it, and gives it. Errors of the API server are
-    /// waited out.
+    /// Waits until a resource satisfies `holds`, and returns it. API server errors are retried.
     pub async fn await_condition<K: Object>(
         &self,
         namespace: &str,
@@ -31,7 +30,7 @@ impl Kubernetes {
         self.until(&what, namespace, look).await
     }
 
-    /// Waits until the one pod of a Deployment serves.
+    /// Waits until the single pod of a Deployment is available.
     pub async fn available(&self, deployment: &str) {
         let serves = |deployment: &Deployment| {
             let status = deployment.status.as_ref();
@@ -49,12 +48,12 @@ impl Kubernetes {
             Ok(Some(object)) => Err(show(&object)),
             Err(error) => Err(error.to_string()),
         };
-        let what = format!("{} {namespace}/{name} goes", K::kind(&()));
+        let what = format!("{} {namespace}/{name} is deleted", K::kind(&()));
         self.until(&what, namespace, look).await;
     }
 
-    /// Asks the API server for something that may be asked for twice. Only its own refusals are final: a connection may
-    /// break, and a server that has just come back may not serve everything yet.
+    /// Sends an idempotent request to the API server, with retries. Only statuses below 500 are
+    /// final, because a connection may break and a restarted server may not serve everything yet.
     pub(super) async fn ask<T>(
         &self,
         request: impl AsyncFn() -> kube::Result<T>,
@@ -74,13 +73,14 @@ impl Kubernetes {
         answer.unwrap_or_else(|_| Err(last_error.expect("a timeout follows an error")))
     }
 
-    /// Waits until there is something.
+    /// Polls until the closure returns `Some`.
     pub async fn eventually<T>(&self, what: &str, look: impl AsyncFn() -> Option<T>) -> T {
         let look = async || look().await.ok_or_else(|| "not yet".to_owned());
         self.until(what, NAMESPACE, look).await
     }
 
-    /// Waits until `look` gives something; until then it says what it saw.
+    /// Polls until the closure returns `Ok`. Its `Err` describes the observed state for the timeout
+    /// message.
     pub(super) async fn until<T>(
         &self,
         what: &str,
@@ -94,7 +94,7 @@ impl Kubernetes {
     }
 }
 
-/// A resource for people, without what the API server keeps for itself.
+/// Formats a resource as YAML, without `managedFields`.
 fn show<K: Object>(object: &K) -> String {
     let mut object = object.clone();
     object.meta_mut().managed_fields = None;

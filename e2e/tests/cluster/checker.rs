@@ -1,4 +1,4 @@
-//! What senders were promised, and whether what is read keeps it.
+//! Checks the records read against the producers' acknowledgements.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
@@ -7,22 +7,22 @@ use bytes::Bytes;
 use headwater_client::{ConsumerRecord, Error, RecordMetadata};
 use headwater_e2e::History;
 
-/// What became of the records that were sent. One sender alone writes to a key, and counts what it writes there.
+/// The outcomes of all sent records. Each key has a single producer, which numbers its records.
 #[derive(Default)]
 pub(crate) struct Promises {
     history: History,
-    /// When records of each partition were acknowledged.
+    /// Acknowledgement times by partition.
     acked_at: BTreeMap<u32, Vec<Instant>>,
-    /// Records that were not acknowledged, and why.
+    /// Records that were not acknowledged, with their errors.
     failed: Vec<String>,
 }
 
-/// The value of a key's record with this number. No other record has it.
+/// Returns the unique value of a key's record with this sequence number.
 pub(crate) fn value(key: &str, number: u64) -> Bytes {
     Bytes::from(format!("{key}/{number}"))
 }
 
-/// Key and number of a record that [`value`] has made the value of.
+/// Parses the key and sequence number from a value created by [`value`].
 fn numbered(record: &ConsumerRecord) -> Option<(&str, u64)> {
     let value = std::str::from_utf8(record.value.as_ref()?).ok()?;
     let (key, number) = value.split_once('/')?;
@@ -31,7 +31,7 @@ fn numbered(record: &ConsumerRecord) -> Option<(&str, u64)> {
 }
 
 impl Promises {
-    /// Writes down what became of a record, and when that was known.
+    /// Records the outcome of a send and the time at which it was known.
     pub(crate) fn settle(
         &mut self,
         value: Bytes,
@@ -40,7 +40,7 @@ impl Promises {
     ) {
         match outcome {
             Ok(metadata) => {
-                let offset = metadata.offset.expect("acks are asked for");
+                let offset = metadata.offset.expect("acks are enabled");
                 self.history.acked(metadata.partition, offset, value);
                 self.acked_at
                     .entry(metadata.partition)
@@ -51,7 +51,7 @@ impl Promises {
         }
     }
 
-    /// Joins what another sender was promised.
+    /// Merges another producer's outcomes into this one.
     pub(crate) fn merge(&mut self, other: Promises) {
         self.history.merge(other.history);
         for (partition, acked_at) in other.acked_at {
@@ -60,13 +60,13 @@ impl Promises {
         self.failed.extend(other.failed);
     }
 
-    /// How many records were acknowledged.
     pub(crate) fn acked_count(&self) -> usize {
         self.history.acked_count()
     }
 
-    /// What is wrong with `read`, all records of all partitions in the order they came in: records that were never
-    /// acknowledged, that are lost, moved or there twice, and keys whose records changed their order.
+    /// Returns the violations in `read`: failed sends, lost, moved or duplicate records, and
+    /// reordering within a key. `read` must hold all records of all partitions in the order
+    /// received.
     pub(crate) fn faults(&self, read: &[ConsumerRecord]) -> Vec<String> {
         let mut faults = self.failed.clone();
         faults.extend(self.history.faults(read));
@@ -74,7 +74,7 @@ impl Promises {
         for record in read {
             let place = format!("{}/{}", record.partition, record.offset);
             let Some((key, number)) = numbered(record) else {
-                faults.push(format!("nobody has sent what is at {place}"));
+                faults.push(format!("no producer sent the record at {place}"));
                 continue;
             };
             let before = last.insert(key, (record.partition, number));
@@ -85,15 +85,15 @@ impl Promises {
                 faults.push(format!("{key} is in partition {partition}, and at {place}"));
             } else if number < before {
                 faults.push(format!(
-                    "{key}/{number} at {place} is behind {key}/{before}"
+                    "{key}/{number} at {place} comes after {key}/{before}"
                 ));
             }
         }
         faults
     }
 
-    /// For each of some moments the longest time in which a partition acknowledged nothing, of those that ended between it and
-    /// the next moment.
+    /// For each of `moments`, returns the longest gap between a partition's acknowledgements, among
+    /// the gaps that ended between that moment and the next.
     pub(crate) fn silences(&self, moments: &[Instant]) -> Vec<Duration> {
         let mut longest = vec![Duration::ZERO; moments.len()];
         for acked_at in self.acked_at.values() {
@@ -174,7 +174,7 @@ mod tests {
     #[test]
     fn swapped_records_are_seen_even_if_they_were_acked_so() {
         let acked = [(0, "a", 1), (1, "a", 0)];
-        let behind = "a/0 at 0/1 is behind a/1";
+        let behind = "a/0 at 0/1 comes after a/1";
         check(&acked, &[("a", 1), ("a", 0)], &[behind]);
     }
 

@@ -1,4 +1,4 @@
-//! What befalls a broker.
+//! Faults that are injected into brokers.
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::time::{Duration, Instant};
@@ -14,24 +14,24 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::checker::{Promises, value};
 use crate::stage::Cluster;
 
-/// How long a frozen broker stands still: long enough that another one leads by then.
+/// Duration of a freeze: long enough for another broker to take over leadership.
 const FROZEN: Duration = Duration::from_secs(10);
-/// A killed broker is away for less than this: some are back before anybody misses them.
+/// Maximum downtime of a killed broker. Some return before their absence is detected.
 const AWAY_MAX: Duration = Duration::from_secs(5);
 
-/// What befalls a broker.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Fault {
     /// The leader of a partition is killed.
     LeaderKilled,
     /// The leader of the quorum is killed.
     QuorumLeaderKilled,
-    /// The leader of a partition stands still, and goes on as if nothing had been.
+    /// The leader of a partition is suspended with SIGSTOP, and later resumes unaware of the pause.
     LeaderFrozen,
 }
 
 impl Fault {
-    /// The order in which faults repeat: five, three and two of each kind in ten. The first six hold each kind twice.
+    /// The repeating order of faults: five, three and two of each kind per ten. The first six
+    /// contain each kind twice.
     pub(crate) const CYCLE: [Fault; 10] = [
         Fault::LeaderKilled,
         Fault::QuorumLeaderKilled,
@@ -45,8 +45,8 @@ impl Fault {
         Fault::LeaderKilled,
     ];
 
-    /// Lets it befall a broker of a cluster that is whole, and waits until the cluster is whole again. That it has happened
-    /// is asked of the victim. When it began.
+    /// Injects the fault into a healthy cluster and waits until it is healthy again. The victim
+    /// must confirm the leader change. Returns the time the fault started.
     pub(crate) async fn strike(
         self,
         cluster: &mut Cluster,
@@ -75,7 +75,7 @@ impl Fault {
         };
         cluster.whole().await;
         eprintln!(
-            "{self:?}, broker {victim}: whole again after {:?}",
+            "{self:?}, broker {victim}: healthy again after {:?}",
             began.elapsed()
         );
         began
@@ -89,9 +89,11 @@ async fn kill(victim: &mut Broker, away: Duration) {
     victim.restart();
 }
 
-/// While it stands still others take over what it has led, if there are any. When it began.
+/// Freezes a broker while the others, if any, take over its partitions. Returns the time the freeze
+/// started.
 ///
-/// A record with acks=leader waits for it when it wakes. Were that acknowledged under the old leadership, it would be lost.
+/// An `acks=leader` record is pending when it resumes. If the broker acknowledged it under its old
+/// leadership, the record would be lost.
 async fn freeze(
     cluster: &Cluster,
     victim: i32,
@@ -116,7 +118,7 @@ async fn freeze(
             .commits(partition, stored.offset.expect("acks are asked for"))
             .await;
     };
-    // The producer has a stream to the victim from now on.
+    // Open the producer's stream to the victim before the freeze.
     settle(send(0).await).await;
 
     let began = Instant::now();
@@ -138,7 +140,7 @@ async fn freeze(
     began
 }
 
-/// What a process does, as the system sees it.
+/// The process state as reported by `/proc`.
 fn state(broker: &Broker) -> String {
     let status = std::fs::read_to_string(format!("/proc/{}/status", broker.pid()));
     let status = status.expect("it is alive");

@@ -1,4 +1,4 @@
-//! Faults that lose nothing leave no finding that says otherwise.
+//! Faults that lose no data raise no finding that claims a loss.
 
 use headwater_e2e::{Broker, headwater};
 use headwater_wait::observe;
@@ -129,7 +129,7 @@ fn a_lost_quorum_does_not_count_as_a_blocked_upload() {
         report
     };
     std::thread::scope(|scope| {
-        // The lease outlasts the quorum, so a segment is uploaded and its commit fails.
+        // The lease outlasts the quorum, so a segment is uploaded but its commit fails.
         scope.spawn(|| produce(survivor, "one", 300, "--batch-size 8KiB"));
         WAIT.until_blocking("the quorum is lost", || {
             report(survivor).contains("QUORUM_LOST")
@@ -181,8 +181,8 @@ mod long {
         client.append("t", 0, None, records).await.unwrap();
     }
 
-    /// A broker sees a group for the first time when the group is new, or when its coordinator has moved there. Here that
-    /// happens every few seconds, so also just before a window ends.
+    /// A broker first sees a group when the group is new or its coordinator has moved there. Here
+    /// that happens every few seconds, including just before a window ends.
     #[tokio::test(flavor = "multi_thread")]
     #[ignore = "needs a broker process, and the five minutes of one window of group findings"]
     async fn a_group_that_keeps_committing_is_not_stuck_at_a_new_coordinator() {

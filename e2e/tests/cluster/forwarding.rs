@@ -1,4 +1,4 @@
-//! Forwarded batches that use up the leader's memory do not block the replication that frees it.
+//! Forwarded batches that exhaust the leader's memory do not block the replication that frees it.
 
 use headwater_client::types::TopicConfig;
 use headwater_e2e::{BrokerOptions, free_port, headwater, start_cluster};

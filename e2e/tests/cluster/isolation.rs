@@ -1,4 +1,4 @@
-//! Clients leave a broker that is cut off from the quorum, and stay with a lone survivor.
+//! Clients leave a broker that is partitioned from the quorum, but stay with a lone survivor.
 
 use std::process::Command;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::quorum::{await_voters, set};
 use crate::stage::WAIT;
 
 const PARTITIONS: u32 = 3;
-/// Their names spread them over all coordinators.
+/// Enough groups for their names to hash to every coordinator.
 const GROUPS: usize = 6;
 const TIMEOUT: Duration = Duration::from_secs(40);
 
@@ -48,7 +48,8 @@ fn kcat(port: u16) -> Command {
     kcat
 }
 
-/// Two brokers and a third, whose peers reach it through a relay. Returns the third one's Kafka port, too.
+/// Starts three brokers, of which the third is reached by its peers through a relay. Also returns
+/// its Kafka port.
 async fn start(is_open: watch::Receiver<bool>) -> (Vec<Broker>, tempfile::TempDir, u16) {
     let with_kafka = |mut options: BrokerOptions, port: u16| {
         let address = format!("127.0.0.1:{port}");

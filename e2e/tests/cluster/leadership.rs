@@ -1,4 +1,4 @@
-//! Leadership leaves a broker that cannot take writes, and returns to the preferred replica.
+//! Leadership moves off a broker that cannot accept writes, and returns to the preferred replica.
 
 use bytes::Bytes;
 use headwater_client::types::{Partition, TopicConfig};

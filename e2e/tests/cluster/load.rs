@@ -12,21 +12,23 @@ use tokio::task::JoinSet;
 use crate::checker::{Promises, value};
 
 const SENDERS: usize = 4;
-/// Of each sender.
+/// Keys per sender.
 const KEYS: usize = 8;
-/// Of each sender, between two records: a load that goes on for many faults has to fit into memory.
+/// Delay between a sender's records. It keeps the load of a long run with many faults within
+/// memory.
 const PAUSE: Duration = Duration::from_millis(5);
-/// Bytes of most records, and of one in a hundred: small ones take another way to the disk than large ones.
+/// Padding of most records, and of one in a hundred. Small and large records take different paths
+/// to the disk.
 const FILLING: [usize; 2] = [100, 20_000];
 
-/// Producers in the background.
+/// Producers running in the background.
 pub(crate) struct Load {
     senders: JoinSet<Promises>,
     stop: watch::Sender<bool>,
 }
 
 impl Load {
-    /// Starts them.
+    /// Starts the producers.
     pub(crate) fn start(client: &Client, topic: &str, rng: &mut StdRng) -> Load {
         let (stop, stopped) = watch::channel(false);
         let mut senders = JoinSet::new();
@@ -38,7 +40,7 @@ impl Load {
         Load { senders, stop }
     }
 
-    /// Ends them, waits for all outcomes, and says what was promised.
+    /// Stops the producers, waits for all outcomes, and returns them.
     pub(crate) async fn finish(self) -> Promises {
         self.stop.send_replace(true);
         let mut promises = Promises::default();

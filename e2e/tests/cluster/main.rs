@@ -1,8 +1,9 @@
-//! A cluster whose brokers are killed, frozen and restarted under load keeps what it has acknowledged.
+//! A cluster keeps its acknowledged records while brokers are killed, frozen and restarted under
+//! load.
 //!
-//! `HEADWATER_FAULTS` says how many faults there are, `HEADWATER_SEED` which. The shell that starts it has to stay: when that
-//! ends, the system hangs up on a broker that stands still.
-#![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
+//! `HEADWATER_FAULTS` sets the number of faults and `HEADWATER_SEED` the random seed. Keep the
+//! launching shell alive: when it exits, the OS sends SIGHUP to a frozen broker.
+#![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod admin;
 mod checker;
@@ -40,7 +41,7 @@ use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use stage::Cluster;
 
-/// Each kind of fault twice.
+/// Default number of faults: each kind twice.
 const FAULTS: usize = 6;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -55,7 +56,7 @@ async fn three_brokers_keep_what_they_have_acknowledged() {
     keeps_what_it_has_acknowledged(3).await;
 }
 
-/// As for an update: each broker is asked to stop, and starts again.
+/// As in an upgrade: each broker is stopped gracefully and started again.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
 async fn a_rolling_restart_fails_no_record() {
@@ -111,7 +112,8 @@ async fn keeps_what_it_has_acknowledged(brokers: usize) {
     kept(&cluster, &client, promises, &began).await;
 }
 
-/// Says how long partitions were silent after each of some moments, and checks that all promises are kept.
+/// Prints the acknowledgement gap after each of the given times, and asserts that all acknowledged
+/// records are intact.
 async fn kept(cluster: &Cluster, client: &Client, promises: Promises, began: &[Instant]) {
     let read = read_all(client, Cluster::TOPIC).await;
     let mut silences = promises.silences(began);
@@ -129,7 +131,7 @@ async fn kept(cluster: &Cluster, client: &Client, promises: Promises, began: &[I
     let first = &wrong[..wrong.len().min(10)];
     assert!(
         wrong.is_empty(),
-        "{} things are wrong: {first:#?}",
+        "{} violations: {first:#?}",
         wrong.len()
     );
     assert!(

@@ -1,4 +1,4 @@
-//! A move obeys its rate limit, and says why it waits.
+//! A reassignment obeys its rate limit, and reports why it is blocked.
 
 use std::fs::{self, File};
 use std::process::{Command, Stdio};
@@ -16,7 +16,7 @@ fn run(broker: &Broker, line: &str) {
     assert!(output.status.success(), "{line}: {output:?}");
 }
 
-/// Creates topic `t` with one replica, on the broker `on`.
+/// Creates topic `t` with a single replica, on broker `on`.
 fn create_topic(broker: &Broker, on: i32) {
     run(
         broker,
@@ -49,7 +49,7 @@ async fn a_move_obeys_its_rate_limit() {
     let began = Instant::now();
     run(&brokers[0], "cluster move t 0 --to 2 --yes --wait");
     let took = began.elapsed();
-    // The burst and the last message of the 8 MiB need no wait.
+    // The initial burst and the last message of the 8 MiB are not throttled.
     assert!(took >= Duration::from_secs(5), "it took only {took:?}");
     assert_eq!(read_all(&client, "t").await.len(), RECORDS);
 }

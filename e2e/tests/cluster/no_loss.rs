@@ -1,4 +1,5 @@
-//! Planned operations and restored disks lose no acknowledged record, and bring back no deleted one.
+//! Planned operations and restored disks neither lose acknowledged records nor resurrect deleted
+//! ones.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,7 +10,7 @@ use serde_json::Value;
 
 use crate::fixture::{WAIT, health, json, run, start, wait_until_live};
 
-/// Produces numbered lines of 1,000 bytes that begin with `prefix`.
+/// Produces numbered lines of 1,000 bytes that start with `prefix`.
 pub(crate) fn produce(broker: &Broker, prefix: &str, count: usize, flags: &str) {
     let file = tempfile::NamedTempFile::new().unwrap();
     let lines = (0..count).map(|number| format!("{prefix}{number:0997}\n"));
@@ -218,7 +219,7 @@ fn records_that_the_leader_has_replaced_are_kept_until_the_loss_is_accepted() {
     run(&brokers[0], "cluster move t 0 --to 5,4 --yes --wait");
     produce(&brokers[0], "two", 10, "");
     brokers[4].stop();
-    // The only in-sync replica silently loses records, and gives their offsets to others.
+    // The only in-sync replica silently loses records and reuses their offsets.
     brokers[3].stop();
     for (from, to) in saved.iter().zip(files(&brokers[3])) {
         std::fs::remove_dir_all(&to).unwrap();

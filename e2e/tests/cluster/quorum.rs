@@ -65,7 +65,8 @@ async fn a_non_voter_copies_from_a_former_quorum_leader_on_its_new_port() {
     );
     run(&brokers[0], "cluster move t 0 --to 1 --yes --wait");
     produce(&brokers[0], "one", 10, "");
-    // Broker 4 has learned the address from the messages of broker 1, and gets none from it as a follower.
+    // Broker 4 has learned the address from broker 1's messages, and receives none once broker 1 is
+    // a follower.
     brokers[0].kill();
     wait_until_live(&brokers[3], 3);
     change_internal_port(&mut brokers[0]);

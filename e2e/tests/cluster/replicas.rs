@@ -1,4 +1,4 @@
-//! Whether the copies of a partition are the same, byte for byte.
+//! Compares the replicas of a partition byte for byte.
 
 use std::fs;
 use std::io::{self, Read};
@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 const CHUNK_BYTES: usize = 1 << 20;
 
-/// How the copies of a partition in these folders differ, if they do. Where one segment ends and the next begins is each
-/// broker's own affair.
+/// Describes how the replicas in these directories differ, if they do. Segment boundaries may
+/// differ between brokers.
 pub(crate) fn difference(folders: &[PathBuf]) -> Option<String> {
     let (first, others) = folders.split_first()?;
     others.iter().find_map(|other| {
@@ -42,7 +42,7 @@ fn compare(one: &Path, other: &Path) -> Option<String> {
     }
 }
 
-/// The name of the first segment, which is its first offset, and what all of them hold.
+/// Returns the first segment's name, which is its base offset, and a reader over all segments.
 fn records(folder: &Path) -> (String, Box<dyn Read>) {
     let entries = fs::read_dir(folder).expect("the partition is there");
     let mut segments: Vec<PathBuf> = entries

@@ -1,9 +1,9 @@
-//! Reports cover all brokers, whichever one is asked.
+//! Reports cover all brokers, regardless of which one serves them.
 
 use headwater_e2e::{BrokerOptions, headwater, start_cluster};
 use headwater_wait::{Wait, observe};
 
-/// Repeats a command until its output contains `expected`. Returns whether it succeeded then.
+/// Repeats a command until its output contains `expected`. Returns whether that run succeeded.
 fn shows(endpoint: &str, line: &str, expected: &str) -> bool {
     let output = Wait::seconds(40).every_ms(100).until_blocking(
         &format!("{expected:?} in `{line}`"),
@@ -54,9 +54,9 @@ fn one_broker_reports_on_all_and_names_those_that_are_down() {
     assert!(third["last_contact_ms"].is_u64() && third["lag_entries"].is_u64());
 
     brokers[2].kill();
-    assert!(shows("quorum status", "broker 3 did not answer"));
+    assert!(shows("quorum status", "broker 3 did not respond"));
     assert!(!shows("cluster health", "NO_LEADER"));
-    shows("cluster health", "broker 3 did not answer");
+    shows("cluster health", "broker 3 did not respond");
     shows("topic describe t -o json", "\"high_watermark\": null");
     shows("tier status", "to upload     ?");
     assert!(shows("tier verify", "of 3 partitions"));

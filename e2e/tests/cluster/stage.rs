@@ -1,4 +1,4 @@
-//! Broker processes that make one cluster.
+//! A cluster of broker processes.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -12,23 +12,21 @@ use tempfile::TempDir;
 
 use crate::replicas::difference;
 
-/// How long the cluster may take to be whole again.
+/// Timeout for the cluster to become healthy again.
 pub(crate) const WAIT: Wait = Wait::seconds(60);
-/// So small that a log has many.
+/// Small, so that a log has many segments.
 const SEGMENT_BYTES: u64 = 1 << 20;
 
-/// The brokers of a cluster, and a topic that all of them hold.
+/// The brokers of a cluster, with a topic that is replicated to all of them.
 pub(crate) struct Cluster {
     /// By broker id.
     pub(crate) brokers: BTreeMap<i32, Broker>,
-    /// Holds the secret that they show each other.
+    /// Holds the shared secret that the brokers authenticate with.
     _secret: TempDir,
 }
 
 impl Cluster {
-    /// The topic.
     pub(crate) const TOPIC: &str = "t";
-    /// How many partitions it has.
     pub(crate) const PARTITIONS: u32 = 3;
 
     /// Starts brokers, the first of which forms the cluster, and creates the topic.
@@ -58,7 +56,7 @@ impl Cluster {
         cluster
     }
 
-    /// A client that finds the cluster whichever broker is away.
+    /// A client that can bootstrap while any one broker is down.
     pub(crate) async fn client(&self) -> Client {
         let endpoints: Vec<String> = self.brokers.values().map(Broker::endpoint).collect();
         let pause = Duration::from_millis(20);
@@ -69,7 +67,7 @@ impl Cluster {
     /// Waits until every partition has a leader and all its replicas are in sync.
     pub(crate) async fn whole(&self) -> Vec<Partition> {
         let admin = self.client().await.admin();
-        WAIT.until("all partitions are whole", async || {
+        WAIT.until("all partitions are healthy", async || {
             let partitions = admin.list_partitions(Cluster::TOPIC).await;
             observe(partitions.map_err(|error| error.to_string())?, |all| {
                 all.iter().all(|partition| self.is_whole(partition))
@@ -78,7 +76,7 @@ impl Cluster {
         .await
     }
 
-    /// Waits until one broker alone says that it leads the quorum; its id.
+    /// Waits until exactly one broker reports that it leads the quorum, and returns its id.
     pub(crate) async fn quorum_leader(&self) -> i32 {
         let leads = |broker: &Broker| {
             let metrics = broker.http_get("/metrics").unwrap_or_default();
@@ -124,7 +122,7 @@ impl Cluster {
             && partition.in_sync_replicas.len() == self.brokers.len()
     }
 
-    /// Waits until a broker says that all of these partitions are led under newer epochs.
+    /// Waits until `broker` reports newer leader epochs for all of these partitions.
     pub(crate) async fn hears_of_newer_leaders(&self, broker: i32, led: &[Partition]) {
         let admin = self.brokers[&broker].client().await.admin();
         WAIT.until(
@@ -144,7 +142,7 @@ impl Cluster {
         .await;
     }
 
-    /// Waits until all copies of each partition are the same. Nobody may write any more.
+    /// Waits until all replicas of each partition are identical. All producers must have stopped.
     pub(crate) async fn copies_are_equal(&self) {
         let admin = self.client().await.admin();
         let topic = admin.get_topic(Cluster::TOPIC).await;

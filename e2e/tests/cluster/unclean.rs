@@ -1,4 +1,5 @@
-//! After the last complete replica is lost, a partition keeps the most that any disk or the tier still holds.
+//! After the last complete replica is lost, a partition keeps the longest log that any disk or the
+//! tier still holds.
 
 use headwater_wait::observe;
 use serde_json::Value;
@@ -60,7 +61,7 @@ fn a_longer_log_outside_of_the_isr_wins_over_a_restored_leader() {
     wait_for_isr(&brokers[0], &[1, 2, 3]);
     run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
     produce(&brokers[0], "two", 300, "");
-    // Broker 2 learns with the next record that all before it are committed.
+    // The next record tells broker 2 that all earlier ones are committed.
     produce(&brokers[0], "end", 1, "");
     brokers[1].stop();
     wait_for_isr(&brokers[0], &[1, 3]);

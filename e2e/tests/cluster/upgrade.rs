@@ -14,7 +14,7 @@ use crate::admin::fleet::{Fleet, WAIT, topic};
 use crate::admin::operation::Operation;
 use crate::admin::records::{BUSY, IDLE, Records};
 
-/// The level that a cluster reaches by itself once all brokers are upgraded.
+/// The feature level that a cluster reaches automatically once all brokers are upgraded.
 const FEATURE_LEVEL: i32 = 7;
 /// Records that the group reads after each step.
 const GROUP_RECORDS: usize = 50;

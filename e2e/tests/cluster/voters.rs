@@ -11,10 +11,11 @@ use crate::fixture::{WAIT, run};
 use crate::isolation::relay;
 use crate::quorum::{await_voters, set};
 
-/// The time in which the test can cut the link ahead of a message.
+/// The window in which the test can cut the link before a message arrives.
 const DELAY: Duration = Duration::from_millis(200);
 
-/// Relays from a port of 127.0.0.2 to `target`, and delays requests. While `is_open` is false, it drops them.
+/// Relays from a port on 127.0.0.2 to `target` and delays requests. Drops them while `is_open` is
+/// false.
 async fn slow_relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
     let listener = TcpListener::bind(("127.0.0.2", port)).await.unwrap();
     tokio::spawn(async move {
@@ -73,7 +74,7 @@ async fn a_leader_is_elected_after_the_last_voter_missed_the_removal_of_the_othe
 
     let endpoint = brokers[0].endpoint();
     std::thread::spawn(move || headwater(&endpoint, &["broker", "decommission", "1", "--yes"]));
-    // The leader logs the joint configuration, the final one, and then that it leads no more.
+    // The leader logs the joint configuration, then the final one, and then that it stepped down.
     let changes = |id: i32| {
         let voters = format!("voters={{BrokerId({id})}}");
         brokers[0].log().matches(&voters).count()

@@ -1,4 +1,5 @@
-//! Clients of Kafka as `clients/kafka` starts them: a process for each step, which talks in lines of JSON.
+//! Kafka clients as launched by `clients/kafka`: one process per step, which exchanges JSON lines
+//! with the test.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -14,30 +15,30 @@ use tokio::sync::mpsc;
 
 use crate::stage::PARTITIONS;
 
-/// How long a client may say nothing.
+/// Maximum time that a client may produce no output.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 
-/// A client, and what it can do.
+/// A client and its capabilities.
 pub(crate) struct KafkaClient {
     pub(crate) name: &'static str,
-    /// Whether records may be given a time.
+    /// Whether the client supports explicit record timestamps.
     pub(crate) stamps: bool,
     /// Without idempotence, a retry may duplicate or reorder records.
     pub(crate) is_idempotent: bool,
 }
 
-/// A record as a client is given it.
+/// A record that is passed to a client to produce.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Given {
     pub(crate) partition: u32,
-    /// Absent: when the client takes it.
+    /// If `None`, the client sets the timestamp.
     pub(crate) timestamp: Option<i64>,
     pub(crate) key: String,
     pub(crate) value: Option<String>,
     pub(crate) headers: BTreeMap<String, String>,
 }
 
-/// What became of a record that was given.
+/// The outcome of producing a record.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 pub(crate) enum Answer {
@@ -52,7 +53,7 @@ pub(crate) enum Answer {
     },
 }
 
-/// A record as a client has read it.
+/// A record as a client consumed it.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub(crate) struct Read {
     pub(crate) partition: u32,
@@ -73,7 +74,8 @@ impl KafkaClient {
         }
     }
 
-    /// Small records over all partitions in turn, each a millisecond after the one before it if the client can do that.
+    /// Returns small records, round-robin over all partitions. Their timestamps are 1 ms apart if
+    /// the client supports timestamps.
     pub(crate) fn records(&self, numbers: Range<u32>) -> Vec<Given> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
         let an_hour_ago = i64::try_from(now.as_millis()).unwrap() - 3_600_000;
@@ -105,7 +107,7 @@ impl KafkaClient {
         let (sender, lines) = mpsc::unbounded_channel();
         std::thread::spawn(move || {
             for line in BufReader::new(output).lines() {
-                // Nobody listens any more if the test has failed.
+                // The receiver is gone if the test has failed.
                 let _ = sender.send(line.unwrap());
             }
         });
@@ -118,16 +120,16 @@ impl KafkaClient {
         }
     }
 
-    /// Does a step that is given nothing, and returns all that it has shown.
+    /// Runs a step that takes no input, and returns all its output.
     pub(crate) async fn run<T: DeserializeOwned>(&self, bootstrap: &str, words: &[&str]) -> Vec<T> {
         self.start(bootstrap, words).finish().await
     }
 }
 
-/// What a client has said besides its lines.
+/// Name of the file that captures a client's stderr.
 const SAID: &str = "said";
 
-/// A client at work. Killed when dropped.
+/// A running client process. Killed on drop.
 pub(crate) struct Step {
     name: String,
     process: Process,
@@ -137,25 +139,25 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    /// Gives it records.
+    /// Writes records to the client's stdin.
     pub(crate) fn give(&mut self, records: &[Given]) {
         let input = self.input.as_mut().expect("it is not finished");
         for record in records {
             let line = serde_json::to_string(record).unwrap();
             if let Err(error) = writeln!(input, "{line}") {
-                self.fail(&format!("takes no records: {error}"));
+                self.fail(&format!("does not accept records: {error}"));
             }
         }
     }
 
-    /// The next line that it shows; `None` once it has ended.
+    /// Returns the next output line, or `None` once the client has exited.
     pub(crate) async fn next<T: DeserializeOwned>(&mut self) -> Option<T> {
         let line = match tokio::time::timeout(PATIENCE, self.lines.recv()).await {
             Ok(line) => line?,
-            Err(_) => self.fail(&format!("says nothing for {PATIENCE:?}")),
+            Err(_) => self.fail(&format!("printed nothing for {PATIENCE:?}")),
         };
         let read = serde_json::from_str(&line);
-        Some(read.unwrap_or_else(|error| self.fail(&format!("shows {line}: {error}"))))
+        Some(read.unwrap_or_else(|error| self.fail(&format!("printed {line}: {error}"))))
     }
 
     /// The next `count` lines.
@@ -163,7 +165,7 @@ impl Step {
         let mut shown = Vec::new();
         while shown.len() < count {
             let line = self.next().await;
-            shown.push(line.unwrap_or_else(|| self.fail("has ended too early")));
+            shown.push(line.unwrap_or_else(|| self.fail("exited too early")));
         }
         shown
     }
@@ -182,14 +184,14 @@ impl Step {
         shown
     }
 
-    /// Says that there are no more records, and returns what it shows up to its good end.
+    /// Closes the client's stdin and returns its remaining output. It must exit successfully.
     pub(crate) async fn finish<T: DeserializeOwned>(mut self) -> Vec<T> {
         self.input = None;
         let shown = self.remaining().await;
         match self.process.wait(PATIENCE) {
             Some(status) if status.success() => shown,
-            Some(status) => self.fail(&format!("has ended with {status}")),
-            None => self.fail("has closed its output and does not end"),
+            Some(status) => self.fail(&format!("exited with {status}")),
+            None => self.fail("closed its output but did not exit"),
         }
     }
 

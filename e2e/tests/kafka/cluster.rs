@@ -100,9 +100,9 @@ impl Cluster {
         client.start(&self.bootstrap, &["follow", TOPIC, GROUP])
     }
 
-    /// The group's committed offsets, as soon as a coordinator answers.
+    /// Returns the group's committed offsets, once a coordinator responds.
     pub(crate) async fn committed(&self) -> Vec<u64> {
-        let offsets = WAIT.until("a coordinator answers", async || {
+        let offsets = WAIT.until("a coordinator responds", async || {
             self.client.admin().group_offsets(GROUP).await
         });
         offsets.await.iter().map(|it| it.offset as u64).collect()

@@ -36,7 +36,8 @@ pub(crate) async fn a_member_survives_a_restart_of_each_broker(client: &KafkaCli
     member.catch_up(&cluster, end + ROUND).await;
 }
 
-/// Old clients send `OffsetFetch` v1, which has no top-level error, and take an empty response for a new group.
+/// Old clients send `OffsetFetch` v1, which has no top-level error, and interpret an empty response
+/// as a new group.
 pub(crate) async fn a_member_retries_an_offset_fetch_at_the_new_coordinator(client: &KafkaClient) {
     let [ports, advertised] = [(); 2].map(|()| [(); 3].map(|()| free_port()));
     let cluster = Cluster::start_on(ports, advertised).await;

@@ -7,7 +7,7 @@ use crate::stage::{Stage, TOPIC};
 
 const KAFKAJS: KafkaClient = KafkaClient::named("kafkajs");
 
-/// Five records in partition 0, all committed by the group `billing`.
+/// Produces five records to partition 0, which the group `billing` consumes and commits.
 async fn consumed() -> (Stage, Vec<Read>) {
     let stage = Stage::new().await;
     let mut records = KAFKAJS.records(0..10);

@@ -152,7 +152,7 @@ async fn a_deleted_group_stays_deleted_when_all_brokers_are_killed() {
     cluster.kill_and_restart_all().await;
     assert_eq!(cluster.committed().await, [1, 1]);
     let words = ["group", TOPIC, "2", "deleted"];
-    let groups = WAIT.until("all coordinators answer", async || {
+    let groups = WAIT.until("all coordinators respond", async || {
         admin.list_groups(None).await
     });
     let names: Vec<String> = groups.await.into_iter().map(|it| it.name).collect();

@@ -1,4 +1,5 @@
-//! Unmodified clients of Kafka against real brokers: each client of `clients/kafka` runs each scenario that it has the features for.
+//! Unmodified Kafka clients against real brokers. Each client in `clients/kafka` runs every
+//! scenario that it has the features for.
 
 mod client;
 mod cluster;
@@ -12,7 +13,7 @@ mod tour;
 
 use client::KafkaClient;
 
-/// One module per client, with a test for each common scenario and for each that is named.
+/// Generates one module per client, with a test for each common scenario and each listed one.
 macro_rules! matrix {
     ($($module:ident: $client:expr, [$($more:ident)*], [$($failover:ident)*];)*) => {$(
         mod $module {
@@ -21,11 +22,11 @@ macro_rules! matrix {
             const CLIENT: KafkaClient = $client;
 
             matrix!(@tests scenarios:
-                records_come_back_as_they_were_sent
-                a_record_of_a_mebibyte_goes_through
+                records_round_trip
+                a_one_mebibyte_record_round_trips
                 a_record_over_the_limit_is_refused
-                a_group_goes_on_where_it_has_committed
-                a_member_that_leaves_is_stood_in_for
+                a_group_resumes_at_its_committed_offsets
+                a_leaving_members_partitions_are_reassigned
                 a_killed_broker_loses_nothing
                 $($more)*
             );
@@ -52,46 +53,46 @@ macro_rules! matrix {
 // aiokafka, kcat and librdkafka do not retry an `OffsetFetch` after `NOT_COORDINATOR`, on Kafka either.
 matrix! {
     aiokafka: KafkaClient::named("aiokafka"), [
-        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_refused a_producer_survives_a_recreated_topic
     ], [];
     // Its producer fails for a recreated topic on Kafka too, because it keeps the old topic id.
     franz_go: KafkaClient::named("franz-go"), [
-        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_refused
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     java: KafkaClient::named("java"), [
-        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_refused a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafka_go: KafkaClient { is_idempotent: false, ..KafkaClient::named("kafka-go") }, [
-        topics_are_looked_after a_producer_survives_a_recreated_topic
+        topics_can_be_administered a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafka_python: KafkaClient::named("kafka-python"), [
-        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_refused a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafka_python_2_0: KafkaClient { is_idempotent: false, ..KafkaClient::named("kafka-python-2.0") }, [
-        topics_are_looked_after a_producer_survives_a_recreated_topic
+        topics_can_be_administered a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafkajs: KafkaClient::named("kafkajs"), [
-        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_refused a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     // It reports deliveries only when its input ends or its buffer is full.
     kcat: KafkaClient { stamps: false, ..KafkaClient::named("kcat") }, [
-        a_lost_answer_makes_no_second_copy a_transaction_is_refused
+        a_lost_response_causes_no_duplicate a_transaction_is_refused
     ], [];
     librdkafka: KafkaClient::named("librdkafka"), [
-        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_refused a_producer_survives_a_recreated_topic
     ], [];
     sarama: KafkaClient::named("sarama"), [
-        topics_are_looked_after a_lost_answer_makes_no_second_copy
+        topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_refused a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     sarama_1_38: KafkaClient { is_idempotent: false, ..KafkaClient::named("sarama-1.38") }, [
-        topics_are_looked_after a_transaction_is_refused
+        topics_can_be_administered a_transaction_is_refused
         a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
 }

@@ -8,13 +8,13 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-/// API keys, which follow the length of a request.
+/// API keys, which follow a request's length prefix.
 const PRODUCE: &[u8] = &[0, 0];
 const OFFSET_FETCH: &[u8] = &[0, 9];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
-    /// Closes the connection when the broker has answered the first `Produce` request.
+    /// Closes the connection after the broker has responded to the first `Produce` request.
     DropProduceResponse,
     /// Delays the first `OffsetFetch` request until [`Proxy::disarm`].
     HoldOffsetFetch,

@@ -1,4 +1,4 @@
-//! What every client must be able to do. Each scenario has a broker of its own.
+//! Scenarios that every client must pass. Each has its own broker.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -15,12 +15,12 @@ use crate::stage::{self, PARTITIONS, Stage, TOPIC, sorted};
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
-pub(crate) async fn records_come_back_as_they_were_sent(client: &KafkaClient) {
+pub(crate) async fn records_round_trip(client: &KafkaClient) {
     let stage = Stage::new().await;
     let mut sent = Vec::new();
     for (codec, start) in CODECS.iter().zip((0..).step_by(10)) {
         let mut records = client.records(start..start + 10);
-        // Otherwise some clients find that compression saves nothing.
+        // Some clients skip compression unless it saves space.
         records[0].value = Some("schön ".repeat(500));
         records[1].value = None;
         let headers = [("codec", *codec), ("city", "Zürich")];
@@ -47,7 +47,7 @@ pub(crate) async fn records_come_back_as_they_were_sent(client: &KafkaClient) {
     }
 }
 
-/// How the batches of the topic are compressed.
+/// Returns the compression codecs of the topic's batches.
 async fn compressions(client: &Client) -> BTreeSet<String> {
     let consumer = client.consumer().topic(TOPIC, Position::Earliest);
     let mut consumer = consumer.until_latest(true).build().await.unwrap();
@@ -59,7 +59,7 @@ async fn compressions(client: &Client) -> BTreeSet<String> {
     found
 }
 
-pub(crate) async fn a_record_of_a_mebibyte_goes_through(client: &KafkaClient) {
+pub(crate) async fn a_one_mebibyte_record_round_trips(client: &KafkaClient) {
     let stage = Stage::new().await;
     let mut records = client.records(0..3);
     records[1].value = Some("x".repeat(1 << 20));
@@ -76,7 +76,7 @@ pub(crate) async fn a_record_over_the_limit_is_refused(client: &KafkaClient) {
     let created = admin.create_topic(STRICT, PARTITIONS, limits, false);
     created.await.unwrap();
     let mut records = client.records(0..1);
-    // More than a topic takes by default, and less than the clients do.
+    // Larger than the topic's default limit, but within the clients' limits.
     records[0].value = Some("x".repeat(3 << 19));
     let mut step = client.start(&stage.bootstrap, &["produce", STRICT, "none"]);
     step.give(&records);
@@ -89,7 +89,7 @@ pub(crate) async fn a_record_over_the_limit_is_refused(client: &KafkaClient) {
     }
 }
 
-pub(crate) async fn a_group_goes_on_where_it_has_committed(client: &KafkaClient) {
+pub(crate) async fn a_group_resumes_at_its_committed_offsets(client: &KafkaClient) {
     let stage = Stage::new().await;
     let records = client.records(0..100);
     let sent = stage.produce(client, "none", &records).await;
@@ -103,7 +103,7 @@ pub(crate) async fn a_group_goes_on_where_it_has_committed(client: &KafkaClient)
     assert_eq!(sorted(read), sorted(sent));
 }
 
-pub(crate) async fn a_member_that_leaves_is_stood_in_for(client: &KafkaClient) {
+pub(crate) async fn a_leaving_members_partitions_are_reassigned(client: &KafkaClient) {
     let stage = Stage::new().await;
     let producer = stage.client.producer(ProducerConfig::new()).unwrap();
     let mut traffic = JoinSet::new();
@@ -112,7 +112,7 @@ pub(crate) async fn a_member_that_leaves_is_stood_in_for(client: &KafkaClient) {
             let record = ProducerRecord::new(TOPIC, "x").key("x");
             let sent = producer.send(record.partition(partition)).await;
             sent.unwrap().await.unwrap();
-            // Few enough that who commits each record keeps up.
+            // Slow enough for a client that commits every record to keep up.
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     });
@@ -120,7 +120,7 @@ pub(crate) async fn a_member_that_leaves_is_stood_in_for(client: &KafkaClient) {
     let mut stays = group("1000000000");
     stays.next::<Read>().await.expect("it reads alone");
     assert_eq!(group("1").finish::<Read>().await.len(), 1);
-    // Who stays goes on in both partitions, one of which it had given away.
+    // The remaining member resumes both partitions, including the one that was revoked from it.
     let partitions = stage.client.admin().list_partitions(TOPIC).await.unwrap();
     let ends = partitions
         .iter()
@@ -129,12 +129,12 @@ pub(crate) async fn a_member_that_leaves_is_stood_in_for(client: &KafkaClient) {
     let deadline = Instant::now() + PATIENCE;
     while !ends.is_empty() {
         assert!(Instant::now() < deadline, "it does not reach {ends:?}");
-        let read: Read = stays.next().await.expect("it goes on");
+        let read: Read = stays.next().await.expect("it keeps reading");
         ends.retain(|partition, end| *partition != read.partition || read.offset < *end);
     }
 }
 
-pub(crate) async fn topics_are_looked_after(client: &KafkaClient) {
+pub(crate) async fn topics_can_be_administered(client: &KafkaClient) {
     let stage = Stage::new().await;
     let week_ms = "604800000";
     let expected = [
@@ -142,7 +142,7 @@ pub(crate) async fn topics_are_looked_after(client: &KafkaClient) {
         json!({"partitions": 4, "max.message.bytes": "2000000", "retention.ms": "3600000"}),
         json!({"exists": false}),
     ];
-    // A client that knows several brokers may ask one that has not applied its change yet.
+    // A client that knows several brokers may query one that has not applied its change yet.
     let attempts = if stage::shows_all_brokers() { 10 } else { 1 };
     let mut shown: Vec<Value> = Vec::new();
     for attempt in 0..attempts {
@@ -216,7 +216,7 @@ pub(crate) async fn a_producer_survives_a_recreated_topic(client: &KafkaClient) 
     assert_eq!(sorted(stage.read_all().await), sorted(sent));
 }
 
-pub(crate) async fn a_lost_answer_makes_no_second_copy(client: &KafkaClient) {
+pub(crate) async fn a_lost_response_causes_no_duplicate(client: &KafkaClient) {
     let (port, broker_port) = (free_port(), free_port());
     let settings = vec![
         format!("listen.kafka=127.0.0.1:{broker_port}"),
@@ -225,7 +225,7 @@ pub(crate) async fn a_lost_answer_makes_no_second_copy(client: &KafkaClient) {
     let stage = Stage::alone(port, settings).await;
     let proxy = Proxy::start(port, broker_port, Fault::DropProduceResponse).await;
     let mut records = client.records(0..10);
-    // Who makes up the time does so again when it sends again.
+    // A client that sets timestamps itself may set new ones on a retry.
     records
         .iter_mut()
         .for_each(|record| record.timestamp = None);
@@ -234,7 +234,7 @@ pub(crate) async fn a_lost_answer_makes_no_second_copy(client: &KafkaClient) {
     assert_eq!(stage.read_all().await.len(), sent.len());
 }
 
-/// A client that retries instead reports a timeout, or nothing at all.
+/// The rejection must not be retriable. A client that retries reports a timeout or nothing at all.
 pub(crate) async fn a_transaction_is_refused(client: &KafkaClient) {
     let stage = Stage::new().await;
     let shown: Vec<Value> = client.run(&stage.bootstrap, &["transact", TOPIC]).await;

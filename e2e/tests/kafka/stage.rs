@@ -1,4 +1,4 @@
-//! Brokers with a topic, which a client uses and Headwater's own client checks.
+//! Brokers with a topic that a Kafka client uses and that Headwater's own client verifies.
 
 use std::collections::BTreeMap;
 
@@ -12,20 +12,20 @@ use crate::client::{Answer, Given, KafkaClient, Read};
 pub(crate) const TOPIC: &str = "orders";
 pub(crate) const PARTITIONS: u32 = 2;
 
-/// Runs all scenarios against three brokers, which have this value for `listen.kafka_brokers`: with `one` a client connects to
-/// one of them alone.
+/// If set, all scenarios run against three brokers with this value for `listen.kafka_brokers`. With
+/// `one`, a client connects to only one of them.
 const BROKERS: &str = "HEADWATER_KAFKA_BROKERS";
 
-/// Whether clients are told of three brokers.
+/// Returns whether all three brokers are advertised to clients.
 pub(crate) fn shows_all_brokers() -> bool {
     std::env::var(BROKERS).is_ok_and(|known| known == "all")
 }
 
 pub(crate) struct Stage {
     pub(crate) broker: Broker,
-    /// Those of its cluster beside it, and the folder with their secret.
+    /// The other brokers of the cluster, and the directory with their secret.
     others: Option<(Vec<Broker>, TempDir)>,
-    /// Where Kafka's clients find it.
+    /// The bootstrap address for Kafka clients.
     pub(crate) bootstrap: String,
     pub(crate) client: Client,
 }
@@ -47,7 +47,7 @@ impl Stage {
         Stage::with_topic(broker, Some((brokers, secret)), port).await
     }
 
-    /// One broker with settings of its own, and clients that connect to this port.
+    /// Starts a single broker with custom settings. Clients connect to `port`.
     pub(crate) async fn alone(port: u16, settings: Vec<String>) -> Stage {
         let broker = Broker::start_with(BrokerOptions {
             settings,
@@ -83,7 +83,7 @@ impl Stage {
         others.chain([&self.broker]).map(Broker::log).collect()
     }
 
-    /// Lets a client produce records, and returns them as they have to be read from now on.
+    /// Produces records with a client, and returns them as they must be read back.
     pub(crate) async fn produce(
         &self,
         client: &KafkaClient,
@@ -95,7 +95,7 @@ impl Stage {
         self.stored(given, step.finish().await).await
     }
 
-    /// Makes sure that all records are where the answers say, and returns them.
+    /// Asserts that every record is stored at its acknowledged offset, and returns the records.
     pub(crate) async fn stored(&self, given: &[Given], answers: Vec<Answer>) -> Vec<Read> {
         let mut all: BTreeMap<_, _> = self
             .read_all()
@@ -113,13 +113,13 @@ impl Stage {
                     offset,
                 } => {
                     let other = places.insert(key, (partition, offset));
-                    assert_eq!(other, None, "one answer a record");
+                    assert_eq!(other, None, "one response per record");
                 }
             }
         }
         let stored = given.iter().map(|given| {
             let place = places.get(&given.key);
-            let place = place.unwrap_or_else(|| panic!("{} has no answer", given.key));
+            let place = place.unwrap_or_else(|| panic!("{} has no response", given.key));
             let Some(read) = all.remove(place) else {
                 panic!("{} is lost, or shares {place:?}", given.key);
             };
@@ -137,7 +137,7 @@ impl Stage {
         stored.collect()
     }
 
-    /// All records of the topic, as Headwater's own client reads them.
+    /// Reads all records of the topic with Headwater's own client.
     pub(crate) async fn read_all(&self) -> Vec<Read> {
         let all = read_all(&self.client, TOPIC).await;
         all.into_iter().map(as_read).collect()
@@ -160,7 +160,7 @@ fn as_read(record: ConsumerRecord) -> Read {
     }
 }
 
-/// By partition and offset: readers take partitions in turns of their own.
+/// Sorts by partition and offset, because clients interleave partitions differently.
 pub(crate) fn sorted(mut records: Vec<Read>) -> Vec<Read> {
     records.sort_by_key(|record| (record.partition, record.offset));
     records

@@ -1,10 +1,11 @@
-//! README's tour on three brokers. Every command goes to a broker that leads no partition.
+//! The README's tour on three brokers. Every command goes to a broker that leads no partition.
 
 use std::process::Command;
 
 use headwater_e2e::{BrokerOptions, Program, Tool, free_port, require, sample_day, start_cluster};
 
-/// Each command, and a part of its output. Bytes are base64 for grpcurl: `bWlsaw==` is `milk`.
+/// Each command, with a substring of its output. grpcurl uses base64 for bytes: `bWlsaw==` is
+/// `milk`.
 const TOUR: [(&str, &str); 15] = [
     ("headwater topic create orders --partitions 3", "orders"),
     (

@@ -27,7 +27,8 @@ fn a_file_is_copied_across_restarts_of_broker_and_worker() {
          consumer.session.timeout.ms=10000",
     );
     let mut file = File::create(&source).unwrap();
-    // Appends lines, and waits until both connectors have committed them. A restart then repeats none.
+    // Appends lines and waits until both connectors have committed them, so that a restart repeats
+    // none.
     let mut copy = |worker: &mut Job, headwater: &Headwater, from: u32, to: u32| {
         file.write_all(lines(from..to).as_bytes()).unwrap();
         let position = json!({"position": lines(0..to).len()}).to_string();
@@ -51,7 +52,7 @@ fn a_file_is_copied_across_restarts_of_broker_and_worker() {
     headwater.kill_and_restart();
     copy(&mut process, &headwater, 100, 200);
 
-    // The next worker finds connectors and offsets in its topics.
+    // A new worker recovers the connectors and offsets from its internal topics.
     drop(process);
     copy(&mut worker.start(), &headwater, 200, 300);
 }

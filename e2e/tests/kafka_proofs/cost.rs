@@ -1,4 +1,5 @@
-//! CPU per record and memory of both servers under Kafka's own performance tools, one server after the other.
+//! Compares CPU per record and memory of both servers under Kafka's own performance tools, one
+//! server at a time.
 
 use std::fs;
 
@@ -12,9 +13,10 @@ const SERVER_JVM: &str = "-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMilli
 const RATE: u64 = 5_000;
 const WARM_UP: u64 = 60 * RATE;
 const MEASURED: u64 = 30 * RATE;
-/// The producer reports every five seconds, and must still run at the report that ends the measurement.
+/// The producer reports every five seconds, and must still be running at the report that ends the
+/// measurement.
 const RECORDS: u64 = WARM_UP + MEASURED + 10 * RATE;
-/// Times that the topic is read before the measured read.
+/// Number of unmeasured reads before the measured one.
 const WARM_UP_READS: usize = 2;
 
 #[test]

@@ -115,7 +115,8 @@ fn capture(bootstrap: &str, connector: &Value, execute: impl Fn(&str)) {
     ];
     expect(&mut process, &streamed);
 
-    // The next worker takes no snapshot. MariaDB's connector needs its schema history to decode the first row.
+    // A new worker takes no snapshot. MariaDB's connector needs its schema history to decode the
+    // first row.
     process.stop();
     execute("insert into shop.items values (3, 'honey')");
     execute("alter table shop.items add column price int");

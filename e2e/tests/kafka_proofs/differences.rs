@@ -49,7 +49,8 @@ fn only_the_documented_answers_differ() {
             if ours != theirs {
                 eprintln!("{client}, {step}:\n  Headwater: {ours}\n  Kafka:     {theirs}");
             }
-            // Kafka answers a change of a topic before its metadata shows it, so this step differs in some runs.
+            // Kafka acknowledges a topic change before its metadata reflects it, so this step
+            // differs in some runs.
             if step != "admin" && (ours != theirs) != differs(client, step) {
                 unexpected.push((client, step));
             }

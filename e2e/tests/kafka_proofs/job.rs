@@ -10,11 +10,11 @@ use headwater_e2e::{Process, kafka_clients, repository};
 use headwater_wait::Wait;
 use tempfile::TempDir;
 
-/// How long a program may take for one step.
+/// Timeout for one step of a program.
 const PATIENCE: Duration = Duration::from_secs(240);
-/// Between two checks of a condition, which may start a process each.
+/// Interval between checks of a condition, each of which may start a process.
 const CHECK_INTERVAL_MS: u64 = 500;
-/// Lines of each output that a failed test shows.
+/// Lines of each output stream that a failed test prints.
 const LINES_SHOWN: usize = 40;
 
 /// JVM options for a fast start.
@@ -32,7 +32,7 @@ pub(crate) fn java(options: &str, line: &str) -> Command {
     command
 }
 
-/// Writes a properties file into a folder and returns its path.
+/// Writes a properties file into a directory and returns its path.
 pub(crate) fn properties(folder: &Path, text: &str) -> PathBuf {
     let path = folder.join("program.properties");
     fs::write(&path, text).unwrap();
@@ -65,7 +65,7 @@ impl Job {
         }
     }
 
-    /// Waits until a condition holds. The program must not end before.
+    /// Waits until a condition holds. Panics if the program exits first.
     #[track_caller]
     pub(crate) fn until(&mut self, what: &str, mut holds: impl FnMut(&Job) -> bool) {
         let wait = Wait::up_to(PATIENCE).every_ms(CHECK_INTERVAL_MS);
@@ -79,12 +79,12 @@ impl Job {
         });
     }
 
-    /// Waits for the end of the program, and returns whether it succeeded.
+    /// Waits for the program to exit, and returns whether it succeeded.
     pub(crate) fn wait(&mut self) -> bool {
         self.process.wait(PATIENCE).expect("it ends").success()
     }
 
-    /// Sends `SIGTERM` and waits for the end of the program.
+    /// Sends `SIGTERM` and waits for the program to exit.
     pub(crate) fn stop(mut self) {
         self.process.stop(PATIENCE).expect("it stops");
     }
@@ -95,12 +95,12 @@ impl Job {
         self.read("stdout")
     }
 
-    /// What it has written so far to `stdout` or `stderr`.
+    /// Returns the output so far on `stdout` or `stderr`.
     pub(crate) fn read(&self, stream: &str) -> String {
         String::from_utf8_lossy(&fs::read(self.files.path().join(stream)).unwrap()).into_owned()
     }
 
-    /// Prints the end of its output.
+    /// Prints the last lines of its output.
     pub(crate) fn show(&self) {
         for stream in ["stdout", "stderr"] {
             let text = self.read(stream);
@@ -142,14 +142,15 @@ fn start_kcat(bootstrap: &str, arguments: &str, input: &str) -> Job {
     Job::start(&mut command, input)
 }
 
-/// Creates a topic of one partition for each line, which has its name and any `key=value` settings.
+/// Creates a single-partition topic for each line, which holds its name and any `key=value`
+/// settings.
 pub(crate) fn create_topics(bootstrap: &str, lines: &str) {
     let mut command = Command::new(kafka_clients().join("python/bin/python"));
     let script = repository().join("clients/kafka/python/create_topics.py");
     Job::start(command.arg(script).arg(bootstrap), lines).finish();
 }
 
-/// The `key=value` settings of each topic that has any of its own, as `kafka-configs` shows them.
+/// Returns the `key=value` overrides of each topic that has any, as `kafka-configs` shows them.
 pub(crate) fn topic_settings(bootstrap: &str) -> BTreeMap<String, Vec<String>> {
     let mut command = java(
         QUICK_JVM,

@@ -9,7 +9,8 @@ use crate::job::{
 };
 use crate::servers::{Apache, Headwater};
 
-/// Checkpoints every second and offset syncs for every record, so that the group's offset is translated exactly.
+/// Checkpoints every second and syncs offsets for every record, so that the group's offset is
+/// translated exactly.
 const EAGER: &str = "
     sync.group.offsets.interval.seconds = 1
     emit.checkpoints.interval.seconds = 1
@@ -17,7 +18,7 @@ const EAGER: &str = "
     offset.lag.max = 0
     plugin.discovery = service_load";
 
-/// One for each source topic. MirrorMaker 2 copies all of these by default.
+/// One setting per source topic. MirrorMaker 2 copies all of these by default.
 const SETTINGS: [&str; 20] = [
     "cleanup.policy=compact",
     "compression.type=lz4",
@@ -109,7 +110,7 @@ fn start_mirror(directory: &Path, old: &str, new: &str, more: &str) -> Job {
     let documented = page
         .split("```")
         .find_map(|it| it.strip_prefix("properties"));
-    // The last value of a property counts.
+    // The last value of a property wins.
     let settings = format!(
         "{}{more}
          kafka.bootstrap.servers = {old}

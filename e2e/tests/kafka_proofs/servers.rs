@@ -50,7 +50,7 @@ impl Headwater {
     }
 }
 
-/// One node.
+/// A single-node Apache Kafka.
 pub(crate) struct Apache {
     pub(crate) server: ApacheKafka,
     pub(crate) bootstrap: String,

@@ -44,12 +44,13 @@ fn counts_survive_a_killed_broker_and_a_killed_application_without_its_state() {
     count(&mut Job::start(&mut command, ""), &headwater, 3);
 }
 
-/// Sends one round of lines and checks the totals once they are committed. A restart then counts nothing twice.
+/// Sends one round of lines and checks the totals once they are committed, so that a restart counts
+/// nothing twice.
 fn count(application: &mut Job, headwater: &Headwater, round: i64) {
     let text = "tea milk tea\n".repeat(LINES as usize);
     kcat(&headwater.bootstrap, &format!("-P -t {INPUT}"), &text);
     let lines = round * LINES;
-    // A line is one record of the input, and three of the repartition topic.
+    // Each line is one record in the input topic and three in the repartition topic.
     application.until("all words are committed", |_| {
         headwater.committed("words") >= 4 * lines
     });

@@ -1,7 +1,8 @@
 //! The test suites of franz-go and librdkafka against three brokers.
 //!
-//! Tests that `clients/kafka/suites.md` lists are left out, and all others must pass. `HEADWATER_SUITE_TESTS` names the tests to
-//! run instead, with commas. Each test is a process of its own, because a failure can abort it.
+//! Tests listed in `clients/kafka/suites.md` are skipped, and all others must pass.
+//! `HEADWATER_SUITE_TESTS` is a comma-separated list of tests to run instead. Each test runs in its
+//! own process, because a failure can abort it.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -13,7 +14,7 @@ use headwater_e2e::{BrokerOptions, free_port, kafka_clients, repository, start_c
 
 use crate::job::{Job, properties};
 
-/// The tests mostly wait.
+/// Tests run concurrently. They mostly wait.
 const PARALLEL: usize = 8;
 /// librdkafka's test of cooperative rebalancing takes over ten minutes.
 const TEST_TIME_MAX: Duration = Duration::from_secs(1200);
@@ -74,13 +75,13 @@ fn librdkafka() {
                 let mut command = Command::new(folder.join("test-runner"));
                 command
                     .current_dir(&folder)
-                    // Without socket emulation and tests that need no broker.
+                    // Skips socket emulation and the tests that need no broker.
                     .args(["-p1", "-E", "-L"])
                     .env("LD_LIBRARY_PATH", "../src:../src-cpp")
                     .env("RDKAFKA_TEST_CONF", &file)
                     // The last version without the new group protocols.
                     .env("TEST_KAFKA_VERSION", "3.9.0")
-                    // Makes warnings of timing assertions.
+                    // Turns timing assertions into warnings.
                     .env("CI", "true")
                     .env("TESTS", &test[..4]);
                 // Quick mode shortens the benchmark. In other tests it would skip most checks.
@@ -118,7 +119,7 @@ fn with_cluster(settings: &[&str], work: impl FnOnce(&str)) {
     work(&listeners.join(","));
 }
 
-/// `has_run` tells a test that passed from one that skipped itself, by its output.
+/// `has_run` uses a test's output to distinguish one that passed from one that skipped itself.
 fn run(
     mut tests: BTreeSet<String>,
     command: impl Fn(&str) -> Command + Sync,

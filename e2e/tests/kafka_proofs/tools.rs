@@ -1,4 +1,4 @@
-//! Kafka's command-line tools do their everyday jobs, with the same output as against Apache Kafka.
+//! Kafka's command-line tools perform common tasks with the same output as against Apache Kafka.
 
 use crate::job::{Job, QUICK_JVM, java};
 use crate::servers::{Apache, Headwater};
@@ -19,7 +19,7 @@ const STEPS: [(&str, &str, &str); 13] = [
     (TOPICS, "--create --topic orders --partitions 1", "Created topic orders."),
     (PRODUCER, "--topic orders", ""),
     (CONSUMER, "--topic orders --group billing --from-beginning --max-messages 2", "tea milk"),
-    // The committed offset, the end of the log, the lag.
+    // The committed offset, the log end offset and the lag.
     (GROUPS, "--describe --group billing", "billing orders 0 2 3 1"),
     (GROUPS, "--reset-offsets --group billing --topic orders --to-offset 1 --execute", "billing orders 0 1"),
     (CONSUMER, "--topic orders --group billing --max-messages 2", "milk honey"),

@@ -68,7 +68,7 @@ fn check(bootstrap: &str) {
     std::fs::remove_dir_all(state).unwrap();
     order(&mut Job::start(&mut command, ""), 24, "restored", 3);
 
-    // The store's history of one hour, and Streams' margin of one day.
+    // The store's history retention of one hour, plus Streams' margin of one day.
     let settings = &topic_settings(bootstrap)["shop-prices-changelog"];
     let lag = "min.compaction.lag.ms=90000000".to_owned();
     assert!(settings.contains(&lag), "{settings:?}");

@@ -15,7 +15,7 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// The required settings for one broker, and `more`.
+    /// Uses the settings required for a single broker, plus `more`.
     pub(crate) fn new(bootstrap: &str, more: &str) -> Worker {
         let url = format!("http://127.0.0.1:{}", free_port());
         let settings = format!(
@@ -53,7 +53,7 @@ impl Worker {
 
 #[tokio::main(flavor = "current_thread")]
 async fn put(url: &str, body: &Value) -> bool {
-    // An error means that it is installed already.
+    // Fails harmlessly if a provider is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let client = reqwest::Client::builder().no_proxy().build().unwrap();
     let request = client.put(url).header("Content-Type", "application/json");

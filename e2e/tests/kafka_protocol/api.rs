@@ -21,7 +21,7 @@ pub(crate) struct Api {
 pub(crate) struct Spec {
     api: String,
     pub(crate) versions: Versions,
-    /// Response fields that a broker chooses freely. They are compared only for whether they are set.
+    /// Response fields that a broker may choose freely. Only their presence is compared.
     #[serde(default)]
     pub(crate) varies: Vec<String>,
     /// Whether the group's state and offsets after the request are compared too.
@@ -38,18 +38,18 @@ pub(crate) struct Template {
     pub(crate) states: Vec<State>,
     /// Strings that start with `$` are placeholders, see `state.rs`.
     pub(crate) body: Value,
-    /// More values for the field at a JSON pointer. They are sent in the first state.
+    /// Additional values for the field at a JSON pointer. They are sent in the first state only.
     #[serde(default)]
     pub(crate) values: BTreeMap<String, Vec<Value>>,
     /// Patterns of the changes that are not sent. `requests.yaml` gives the reasons.
     #[serde(default)]
     pub(crate) skip: Vec<String>,
-    /// Sends no boundary values, because another template has them.
+    /// Skips boundary values, because another template covers them.
     #[serde(default)]
     pub(crate) values_only: bool,
 }
 
-/// In the order in which they run.
+/// All APIs, in the order in which they run.
 pub(crate) static APIS: LazyLock<Vec<Api>> = LazyLock::new(|| {
     let specs: Vec<Spec> = serde_yaml::from_str(include_str!("requests.yaml")).unwrap();
     let load = |spec: Spec| Api {

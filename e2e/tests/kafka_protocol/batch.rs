@@ -9,7 +9,7 @@ pub(crate) const TIMESTAMP_MS: i64 = 1_700_000_000_000;
 const FUTURE_DELTA_MS: i64 = 8_300_000_000_000;
 /// Kafka's default for `max.message.bytes`.
 const BATCH_BYTES_MAX: usize = 1_048_588;
-/// The bytes of a batch with one large record, without the value.
+/// Size of a batch with one large record, excluding the value.
 const LARGE_BATCH_OVERHEAD: usize = 73;
 const GZIP: i16 = 1;
 
@@ -108,7 +108,7 @@ impl Batch {
 }
 
 fn record(&(offset_delta, timestamp_delta, value_bytes): &(i64, i64, usize)) -> Vec<u8> {
-    // None of the numbers is negative, so their zigzag form is the double.
+    // All numbers are non-negative, so zigzag encoding doubles them.
     let put = |out: &mut Vec<u8>, number: i64| put_varint(out, number as u64 * 2);
     let mut body = vec![0];
     put(&mut body, timestamp_delta);

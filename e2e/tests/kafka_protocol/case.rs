@@ -8,7 +8,7 @@ use crate::pattern::matches;
 use crate::schema::{Field, NIL_UUID, Type, complete, in_version};
 use crate::state::State;
 
-/// No partition, broker, epoch, generation or enumeration has this number.
+/// No partition, broker, epoch, generation or enum variant has this number.
 const UNKNOWN_NUMBER: i64 = 7;
 
 pub(crate) struct Case {
@@ -21,7 +21,7 @@ pub(crate) struct Case {
     pub(crate) body: Value,
 }
 
-/// A value with one change, and the name of the change.
+/// The name of a change, and the value with that change.
 type Changed = (String, Value);
 
 pub(crate) fn cases(api: &Api) -> Vec<Case> {

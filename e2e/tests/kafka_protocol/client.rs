@@ -10,9 +10,9 @@ use crate::batch;
 use crate::codec::to_hex;
 use crate::connection::Connection;
 
-/// Has two partitions on [`LEADER`], with one batch in the first. No case changes it.
+/// A topic with two partitions on [`LEADER`] and one batch in the first. No case changes it.
 pub(crate) const SHARED_TOPIC: &str = "shared";
-/// Has the same partitions, for the cases that produce.
+/// A topic with the same partitions, for the cases that produce.
 pub(crate) const WRITTEN_TOPIC: &str = "written";
 pub(crate) const LEADER: i64 = 1;
 pub(crate) const BROKERS: i64 = 3;
@@ -73,7 +73,7 @@ impl Client {
     /// Creates a topic like [`SHARED_TOPIC`], and returns its id once every broker knows it.
     pub(crate) fn create_topic(&mut self, name: &str) -> Value {
         let assignments = [0, 1].map(|it| json!({"PartitionIndex": it, "BrokerIds": [LEADER]}));
-        // The batch is old, and Kafka's retention goes by its timestamp.
+        // The batch is old, and Kafka's retention uses its timestamp.
         let configs = json!([{"Name": "retention.ms", "Value": "-1"}]);
         let topic = json!({"Name": name, "NumPartitions": -1, "ReplicationFactor": -1,
             "Assignments": assignments, "Configs": configs});
@@ -93,7 +93,7 @@ impl Client {
 
     /// Waits until every broker is ready to coordinate.
     pub(crate) fn load_coordinators(&mut self) {
-        // Headwater creates the topic for groups at the first request that writes.
+        // Headwater creates the groups topic on the first request that writes.
         self.call(LEADER, "JoinGroup", 4, &join_request("load", None));
         for broker in 1..=BROKERS {
             self.succeed(broker, "ListGroups", 4, &json!({}));

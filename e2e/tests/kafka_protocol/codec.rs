@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::schema::{Field, Type, in_version};
 
-/// If a struct has this key, it is encoded with a tagged field that no definition has.
+/// A struct with this key is encoded with a tagged field that no definition declares.
 pub(crate) const UNKNOWN_TAG: &str = "UnknownTag";
 
 #[derive(Clone, Copy)]

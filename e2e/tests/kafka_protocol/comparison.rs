@@ -11,7 +11,7 @@ use crate::api::Api;
 use crate::pattern::matches;
 use crate::runner::{Observations, PANICKED};
 
-/// Limits of a report, for each distinct difference.
+/// Limits on what the report shows for each distinct difference.
 const FIELDS_SHOWN: usize = 8;
 const CASES_SHOWN: usize = 6;
 
@@ -45,7 +45,7 @@ pub(crate) fn permitted() -> Vec<Permitted> {
 pub(crate) struct Comparison {
     pub(crate) cases: usize,
     pub(crate) failed_cases: usize,
-    /// Indexes of the entries and matchers that permitted something.
+    /// Indexes of the entries and matchers that matched a difference.
     used: BTreeSet<(usize, usize)>,
     pub(crate) report: String,
 }
@@ -109,7 +109,7 @@ impl Comparison {
         }
     }
 
-    /// The matchers that permitted nothing.
+    /// Returns the matchers that matched no difference.
     pub(crate) fn unused(&self, permitted: &[Permitted]) -> Vec<String> {
         let unused = matchers(permitted).filter(|(index, _)| !self.used.contains(index));
         let describe = |((entry, matcher), _): ((usize, usize), _)| {

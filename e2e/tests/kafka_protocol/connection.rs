@@ -24,14 +24,14 @@ impl Connection {
         Connection(stream)
     }
 
-    /// Sends a request whose other fields have their defaults, and returns the response.
+    /// Sends a request, with defaults for the unspecified fields, and returns the response.
     pub(crate) fn call(&mut self, api: &str, version: i16, body: &Value) -> Value {
         let api = Api::named(api);
         self.send(api, version, &complete(&api.request.fields, version, body));
         self.receive(api, version).expect(&api.name)
     }
 
-    /// A closed connection shows in [`Connection::receive`].
+    /// Ignores write errors: [`Connection::receive`] reports a closed connection.
     pub(crate) fn send(&mut self, api: &Api, version: i16, body: &Value) {
         let codec = codec(api, version);
         let mut frame = vec![0; 4];
@@ -47,7 +47,7 @@ impl Connection {
         drop(self.0.write_all(&frame));
     }
 
-    /// Whether [`Connection::receive`] would return at once.
+    /// Whether [`Connection::receive`] would return without blocking.
     pub(crate) fn is_readable(&self) -> bool {
         self.0.set_nonblocking(true).unwrap();
         let peeked = self.0.peek(&mut [0]);

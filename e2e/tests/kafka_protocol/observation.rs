@@ -1,4 +1,4 @@
-//! A response in a form that can be compared between clusters and runs.
+//! A normalized response that can be compared between clusters and runs.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::api::Api;
 use crate::schema::{Field, Type, in_version};
 use crate::state::Fixture;
 
-/// The fields that do not have their defaults, by path, such as `Topics[0].ErrorCode`.
+/// The fields with non-default values, by path, such as `Topics[0].ErrorCode`.
 pub(crate) type Observation = BTreeMap<String, Value>;
 
 /// The `ConfigSource` of a setting that nothing overrides.
@@ -30,7 +30,7 @@ impl Normalizer<'_> {
         let mut observation = Observation::new();
         for field in in_version(fields, self.version) {
             let value = &value[&field.name];
-            // Clients act on the code. The text is each broker's own.
+            // Clients act on the error code. The message is implementation-specific.
             if *value != field.default(self.version) && !field.name.ends_with("ErrorMessage") {
                 observation.extend(prefixed(&field.name, self.value(field, value)));
             }
@@ -60,7 +60,8 @@ impl Normalizer<'_> {
         }
     }
 
-    /// Kafka returns most arrays in the order of a hash map, so elements are named by a key, or else sorted.
+    /// Kafka returns most arrays in hash map order, so elements are indexed by a key, or else
+    /// sorted.
     fn structs(&self, element: &Field, items: &[Value]) -> Observation {
         let key = match element.name.as_str() {
             "Configs" | "SupportedFeatures" | "FinalizedFeatures" => Some("Name"),

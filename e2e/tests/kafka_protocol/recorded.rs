@@ -15,7 +15,7 @@ const HEAD: &str =
 
 #[derive(Serialize, Deserialize)]
 struct Entry {
-    /// By versions, such as `0 1 2`.
+    /// Case names, keyed by their versions, such as `0 1 2`.
     cases: BTreeMap<String, Vec<String>>,
     response: Observation,
 }

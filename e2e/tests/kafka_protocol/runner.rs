@@ -19,7 +19,7 @@ const THREADS: u64 = 8;
 /// The outcome of a case that timed out or could not be prepared. It is never permitted.
 pub(crate) const PANICKED: &str = "the test panicked";
 
-/// By the name and version of the case.
+/// Keyed by case name and version.
 pub(crate) type Observations = BTreeMap<(String, i16), Observation>;
 
 pub(crate) struct Runner {
@@ -29,7 +29,7 @@ pub(crate) struct Runner {
 }
 
 impl Runner {
-    /// `ports` are those of the brokers of a new cluster, in the order of their ids.
+    /// `ports` are the ports of a new cluster's brokers, ordered by broker id.
     pub(crate) fn new(ports: Vec<u16>) -> Runner {
         let mut client = Client::new(&ports);
         for broker in 1..=BROKERS {
@@ -58,12 +58,13 @@ impl Runner {
 
     pub(crate) fn run(&mut self, api: &Api) -> Observations {
         let cases = cases(api);
-        // Not earlier, or Kafka's offsets topic would be among all topics.
+        // Not earlier, or Kafka's offsets topic would appear in listings of all topics.
         if !self.has_coordinators && cases.iter().any(|case| case.state.has_group()) {
             Client::new(&self.ports).load_coordinators();
             self.has_coordinators = true;
         }
-        // Cases with the same change can meet, as in the group with the empty id. They run in order on one thread.
+        // Cases with the same change can interfere, as in the group with the empty id, so they run
+        // sequentially on one thread.
         let mut lanes: BTreeMap<u64, Vec<&Case>> = BTreeMap::new();
         for case in &cases {
             let mut hasher = DefaultHasher::new();
@@ -142,7 +143,7 @@ fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Obser
     observation
 }
 
-/// The response, or what happens instead.
+/// Returns the response, or a description of what happened instead.
 fn exchange(
     client: &mut Client,
     fixture: &mut Fixture,
@@ -174,7 +175,7 @@ fn exchange(
     Ok(response)
 }
 
-/// Whether a JoinGroup request has added a member, rather than got a response.
+/// Whether a JoinGroup request has added a member and is still waiting for its response.
 fn waits_for_others(
     client: &mut Client,
     coordinator: i64,

@@ -1,4 +1,5 @@
-//! Apache Kafka's message definitions. The broker's own codec is not used, so that its faults show too.
+//! Apache Kafka's message definitions. The broker's own codec is not used, so that its bugs are
+//! detected too.
 
 use std::ops::RangeInclusive;
 

@@ -38,7 +38,7 @@ pub(crate) enum State {
     StableGroup,
     /// Stable, with a static member.
     StaticGroup,
-    /// A second member waits for the first to join again.
+    /// A second member is waiting for the first to rejoin.
     RebalancingGroup,
     /// The request goes to a broker that does not coordinate the group.
     WrongCoordinator,

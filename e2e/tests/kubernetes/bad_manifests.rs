@@ -1,5 +1,5 @@
-//! A manifest that cannot work is refused, or its resource says why; whoever reads it knows what to
-//! change, and what was changed back is good again by itself.
+//! An invalid manifest is rejected, or its resource's status explains why. The message says what to
+//! change, and a corrected resource recovers by itself.
 
 use headwater_crds::{Cluster, Reason, Topic};
 use headwater_e2e::kubernetes::{
@@ -7,11 +7,11 @@ use headwater_e2e::kubernetes::{
 };
 use kube::ResourceExt as _;
 
-/// What is wrong, and what must be said.
+/// The expected error, with a substring of its message.
 enum Said {
-    /// By the API server.
+    /// Rejected by the API server.
     Refused(&'static str),
-    /// In `Ready`, with its reason.
+    /// Reported in the `Ready` condition, with this reason.
     Reported(Reason, &'static str),
 }
 use Said::{Refused, Reported};
@@ -66,7 +66,7 @@ const CLUSTERS: &[(&str, &str, Said)] = &[
     (
         "region-of-none",
         "{storage: {size: 1Gi}, tier: {backend: gcs, bucket: logs, region: eu-west-1}}",
-        Refused("spec.tier.region is for backend s3 only; take it out"),
+        Refused("spec.tier.region is for backend s3 only; remove it"),
     ),
     (
         "nobodys-container",
@@ -98,7 +98,7 @@ const CLUSTERS: &[(&str, &str, Said)] = &[
         "{storage: {size: 1Gi}, pod: {labels: {app.kubernetes.io/name: mine}}}",
         Reported(
             Reason::InvalidSpec,
-            "app.kubernetes.io/name is set by the operator; take it out",
+            "app.kubernetes.io/name is set by the operator; remove it",
         ),
     ),
     (
@@ -140,7 +140,7 @@ const TOPICS: &[(&str, &str, Said)] = &[
     (
         "reserved",
         "{clusterRef: {name: shared}, topicName: __headwater_groups}",
-        Refused("those names are the cluster's own"),
+        Refused("those names are reserved"),
     ),
     (
         "nobody",
@@ -173,7 +173,7 @@ const TOPICS: &[(&str, &str, Said)] = &[
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn bad_clusters_are_refused_or_say_what_to_change() {
     let kube = Kubernetes::share().await;
-    // All at once, for each takes a while to fail.
+    // Apply all at once, because each takes a while to fail.
     for (name, spec, said) in CLUSTERS {
         expect(
             name,
@@ -185,7 +185,7 @@ async fn bad_clusters_are_refused_or_say_what_to_change() {
         if let Reported(reason, part) = said {
             kube.not_ready_saying::<Cluster>(NAMESPACE, name, *reason, part)
                 .await;
-            // Corrected, it starts as if nothing had been.
+            // Once corrected, it starts normally.
             kube.start_cluster(name, "{storage: {size: 1Gi}}").await;
             kube.discard_cluster(name).await;
         }
@@ -205,7 +205,7 @@ async fn bad_topics_are_refused_or_say_what_to_change() {
             kube.delete::<Topic>(NAMESPACE, name).await;
         }
     }
-    // A topic does not move to another cluster, and before there is one nothing has to move.
+    // A Topic's clusterRef can change only until its topic has been created.
     let of = |cluster: &str| topic("moved", &format!("{{clusterRef: {{name: {cluster}}}}}"));
     kube.apply(NAMESPACE, &of("nobody")).await.unwrap();
     kube.not_ready::<Topic>(NAMESPACE, "moved", Reason::ClusterNotFound)
@@ -252,7 +252,7 @@ async fn a_bad_topic_is_good_again_when_it_is_corrected() {
     kube.ready::<Topic>(NAMESPACE, "mended").await;
     kube.delete::<Topic>(NAMESPACE, "mended").await;
 
-    // One that names a Cluster that comes later waits for it.
+    // A Topic that references a Cluster created later waits for it.
     let early = topic("early", "{clusterRef: {name: later}}");
     kube.apply(NAMESPACE, &early).await.unwrap();
     kube.not_ready::<Topic>(NAMESPACE, "early", Reason::ClusterNotFound)
@@ -269,7 +269,8 @@ async fn a_cluster_recovers_from_every_bad_change_by_a_good_one() {
     let kube = Kubernetes::share().await;
     let good = "{storage: {size: 1Gi}}";
     let with = |more: &str| cluster("mended", &format!("{{storage: {{size: 1Gi}}, {more}}}"));
-    // With no broker to ask, one that cannot start says why in its last words.
+    // Without a running broker to validate the change, the error comes from the failing broker's
+    // termination message.
     let little = with("resources: {limits: {memory: 16Mi}}");
     kube.apply(NAMESPACE, &little).await.unwrap();
     let reason = Reason::BrokerFailing;
@@ -287,7 +288,7 @@ async fn a_cluster_recovers_from_every_bad_change_by_a_good_one() {
     let mut history = produce(&client, &name, 1, 100).await;
     let before = kube.broker("mended").await;
 
-    // A configuration that the broker would refuse does not reach it.
+    // A configuration that the broker would reject is not rolled out.
     kube.apply(NAMESPACE, &with("config: {limits.conections_max: 10}"))
         .await
         .unwrap();
@@ -313,7 +314,7 @@ async fn a_cluster_recovers_from_every_bad_change_by_a_good_one() {
     kube.start_cluster("mended", good).await;
     expect_intact(&client, &name, &history).await;
 
-    // A running broker is asked first, with the memory that it would have.
+    // A running broker validates the change first, against the new memory limit.
     kube.apply(NAMESPACE, &little).await.unwrap();
     let reason = Reason::InvalidConfiguration;
     let message = kube

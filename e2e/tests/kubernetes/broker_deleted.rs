@@ -1,4 +1,4 @@
-//! A broker's pod may be deleted at any time: what was acknowledged is there when it returns.
+//! A broker's pod may be deleted at any time. Acknowledged records are intact when it returns.
 
 use std::time::{Duration, Instant};
 
@@ -55,7 +55,7 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
     assert_eq!(
         history.unknown_count(),
         0,
-        "a new pod is no reason to give up"
+        "a new pod must not leave outcomes unknown"
     );
     kube.delete::<Topic>(NAMESPACE, "load").await;
     kube.discard_cluster("deleted").await;

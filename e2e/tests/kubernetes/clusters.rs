@@ -1,4 +1,4 @@
-//! A Cluster resource comes and goes; its data stays until somebody says that it shall not.
+//! The lifecycle of a Cluster resource. Its data is kept unless deletion is requested.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use kube::ResourceExt as _;
 
 const PARTITIONS: u32 = 2;
 
-/// Starts a Cluster with a Topic of the same name, and puts records into it.
+/// Starts a Cluster with a Topic of the same name, and produces records to it.
 async fn start(kube: &Kubernetes, name: &str, spec: &str) -> History {
     kube.start_cluster(name, spec).await;
     let of = format!("{{clusterRef: {{name: {name}}}, partitions: {PARTITIONS}}}");
@@ -131,7 +131,7 @@ async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
     let file = &configuration.data.unwrap()["broker.yaml"];
     assert!(file.contains("limits.connections_max: '500'"), "{file}");
 
-    // Once, and not again.
+    // Exactly one restart.
     tokio::time::sleep(Duration::from_secs(3)).await;
     assert_eq!(kube.broker("changed").await.uid(), after.uid());
     let told = kube
@@ -183,7 +183,7 @@ async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
     let grows = |cluster: &Cluster| {
         let verdict = cluster.verdict();
         verdict.is_some_and(|ready| {
-            let message = "claim data-grown-0 has 1Gi and grows to 2Gi";
+            let message = "claim data-grown-0 is being expanded from 1Gi to 2Gi";
             ready.reason == Reason::ResizingClaim.as_str() && ready.message.contains(message)
         })
     };
@@ -223,7 +223,7 @@ async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
     assert_eq!(after.uid(), before.uid(), "the broker was restarted");
     intact(&kube, "grown", &history).await;
 
-    // A manifest with the old size: the volume stays, and what else has changed is applied.
+    // Reapplying the old size keeps the larger volume and still applies the other changes.
     let change = "config: {limits.connections_max: 300}";
     let old = format!("{{storage: {{size: 1Gi, className: e2e-grows}}, {change}}}");
     kube.apply(NAMESPACE, &cluster("grown", &old))
@@ -267,7 +267,7 @@ async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_o
     }
     assert_eq!(kube.broker("fixed").await.uid(), before.uid());
 
-    // A topic can be made, and another change is applied.
+    // Topics can still be created, and other changes are still applied.
     let of = "{clusterRef: {name: fixed}}";
     kube.apply(NAMESPACE, &topic("fixed", of)).await.unwrap();
     kube.ready::<Topic>(NAMESPACE, "fixed").await;
@@ -275,7 +275,7 @@ async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_o
     kube.apply(NAMESPACE, &spec("2Gi", change)).await.unwrap();
     kube.replaced("fixed", &uid(&before)).await;
     kube.not_ready::<Cluster>(NAMESPACE, "fixed", reason).await;
-    // The size can be taken back.
+    // The size can be reverted.
     kube.apply(NAMESPACE, &spec("1Gi", change)).await.unwrap();
     kube.ready::<Cluster>(NAMESPACE, "fixed").await;
     discard(&kube, "fixed").await;
@@ -310,7 +310,7 @@ async fn a_disk_that_was_lost_is_said_to_be_lost_and_never_a_new_cluster() {
         (&id, "true")
     );
 
-    // What the message offers is what a person can do.
+    // The remedy in the message works.
     kube.delete::<Secret>(NAMESPACE, "lost-internal").await;
     let begun_anew = async || {
         let found: Option<Secret> = kube.find(NAMESPACE, "lost-internal").await;

@@ -1,4 +1,4 @@
-//! The command-line tool finds its way in Kubernetes.
+//! The CLI against a cluster in Kubernetes.
 
 use std::os::unix::fs::symlink;
 use std::process::Command;
@@ -30,7 +30,7 @@ async fn one_screen_shows_a_cluster_and_an_imported_context_reaches_it() {
     ] {
         assert!(screen.contains(part), "the screen lacks {part}:\n{screen}");
     }
-    // Each start of a broker has such warnings, and this one has started.
+    // Every broker start causes such warnings. They are hidden once the Cluster is Ready.
     for part in ["FailedScheduling", "Unhealthy"] {
         assert!(!screen.contains(part), "the screen has {part}:\n{screen}");
     }

@@ -1,4 +1,4 @@
-//! A mistake in a field that cannot be changed later is corrected by applying the Cluster again.
+//! A mistake in an immutable field is corrected by applying the Cluster again.
 
 use headwater_crds::{Cluster, Reason};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, cluster, uid};
@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 
 const GOOD: &str = "{storage: {size: 1Gi}}";
 
-/// A Cluster whose tier is all wrong: nothing answers at that address.
+/// A Cluster spec with a misconfigured tier: nothing listens at that address.
 fn mistyped(secret: &str) -> String {
     format!(
         "{{storage: {{size: 1Gi}}, tier: {{backend: s3, bucket: recrods, endpoint: \"http://127.0.0.1:9\", \
@@ -22,7 +22,7 @@ async fn what_was_never_applied_is_corrected_by_another_apply() {
         let applied = kube.apply(NAMESPACE, &cluster("corrected", spec)).await;
         applied.unwrap();
     };
-    // A class that is not there: the claim never gets a volume.
+    // A nonexistent storage class: the claim never gets a volume.
     apply("{storage: {size: 2Gi, className: e2e-misspelt}}").await;
     let reason = Reason::Unschedulable;
     kube.not_ready::<Cluster>(NAMESPACE, "corrected", reason)
@@ -31,7 +31,7 @@ async fn what_was_never_applied_is_corrected_by_another_apply() {
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-corrected-0").await;
     let class = claim.spec.unwrap().storage_class_name.unwrap();
 
-    // The class that the default was may be named later, and no other.
+    // The class that was the default may be set explicitly later, but no other.
     let broker = uid(&kube.broker("corrected").await);
     let of_class = |class: &str| format!("{{storage: {{size: 1Gi, className: {class}}}}}");
     apply(&of_class("e2e-other")).await;
@@ -50,7 +50,7 @@ async fn what_was_never_applied_is_corrected_by_another_apply() {
     let after = uid(&kube.broker("corrected").await);
     assert_eq!(after, broker, "the broker was restarted for nothing");
 
-    // One that the broker serves with, and that no object storage has answered for.
+    // A tier that the broker runs with, but whose object store has never responded.
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: some-key}, stringData: {access_key_id: a, \
                   secret_access_key: b}}";
     kube.apply(NAMESPACE, secret).await.unwrap();

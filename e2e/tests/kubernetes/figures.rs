@@ -1,4 +1,4 @@
-//! What the operator costs, measured and printed.
+//! Measures and prints the operator's resource usage.
 
 use std::time::{Duration, Instant};
 
@@ -7,9 +7,9 @@ use headwater_crds::Topic;
 use headwater_e2e::kubernetes::{Counters, Kubernetes, NAMESPACE, SHARED, topic};
 
 const TOPICS: usize = 200;
-/// How long nothing is done.
+/// Duration of the steady-state measurement.
 const STEADY: Duration = Duration::from_secs(60);
-/// Nothing was written for this long: what was begun is done.
+/// The operator counts as idle after this long without a write.
 const QUIET: Duration = Duration::from_secs(5);
 
 const REQUESTS: &str = "headwater_operator_kubernetes_requests_total";
@@ -95,7 +95,7 @@ async fn the_operator_is_small_quick_and_silent_when_nothing_changes() {
     assert!(ready < Duration::from_secs(120), "{ready:?}");
 }
 
-/// Applies many Topics; how long the applying took, and how long until all were ready.
+/// Applies many Topics. Returns the time to apply them, and the time until all were ready.
 pub(crate) async fn many_topics(
     kube: &Kubernetes,
     cluster: &str,
@@ -131,7 +131,7 @@ pub(crate) async fn quiet(kube: &Kubernetes) {
         }
         assert!(
             start.elapsed() < Duration::from_secs(120),
-            "the operator writes on and on"
+            "the operator does not stop writing"
         );
     }
 }
@@ -144,7 +144,7 @@ fn mebibytes(bytes: u64) -> String {
     format!("{:.1} MiB", bytes as f64 / f64::from(1 << 20))
 }
 
-/// Deletes the Topics and their topics.
+/// Deletes the Topic resources and their topics.
 async fn discard(kube: &Kubernetes) {
     let forward = kube.forward(SHARED).await;
     let admin = forward.client().await.admin();

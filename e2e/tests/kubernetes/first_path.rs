@@ -1,4 +1,5 @@
-//! The first five minutes: declare a cluster and a topic, send a day of flights, read it back.
+//! The first five minutes: declare a cluster and a topic, produce a day of flights, and read it
+//! back.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -9,9 +10,9 @@ use headwater_e2e::{Tool, require, sample_day};
 use serde_json::json;
 
 const PARTITIONS: usize = 6;
-/// What is promised for a quiet machine.
+/// The documented time to readiness on an idle machine.
 const PROMISED: Duration = Duration::from_secs(60);
-/// What a machine that does much else besides may take.
+/// The limit that the test enforces, to allow for a busy machine.
 const SANE: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread")]
@@ -49,7 +50,7 @@ async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
     kube.discard_cluster("demo").await;
 }
 
-/// Applies both at once; how long it took until both were ready.
+/// Applies the Cluster and the Topic together, and returns the time until both are ready.
 async fn ready_together(kube: &Kubernetes) -> Duration {
     let both = cluster("demo", "{storage: {size: 1Gi}}")
         + &topic(
@@ -173,7 +174,7 @@ async fn kubectl_scale_keeps_to_the_limit(kube: &Kubernetes) {
     assert!(refusal.contains("less than or equal to 100"), "{refusal}");
     let demo: Cluster = kube.get(NAMESPACE, "demo").await;
     assert_eq!(demo.spec.replicas, 1);
-    // To what it is already, it may be scaled: the subresource works.
+    // Scaling to the current size succeeds, so the subresource works.
     let scale = [
         "scale",
         "-n",
@@ -184,7 +185,7 @@ async fn kubectl_scale_keeps_to_the_limit(kube: &Kubernetes) {
     kubectl(&scale).text();
 }
 
-/// A value as JSON carries bytes, and as the command-line tool shows it.
+/// A record value in base64, as gRPC JSON carries it, and as the CLI shows it.
 const ONE: (&str, &str) = ("b25lIG1vcmU=", "one more");
 
 fn produce_one_by_grpcurl(forward: &Forward) {
@@ -197,7 +198,7 @@ fn produce_one_by_grpcurl(forward: &Forward) {
     assert!(output.status.success(), "{output:?}");
 }
 
-/// The lines of a file came back, each byte of them, and one record more.
+/// Asserts that every line of the file was read back unchanged, plus the one extra record.
 fn same_but_for_one(file: &str, read: &str) {
     let mut expected: Vec<&str> = file.lines().collect();
     let mut found: Vec<&str> = read.lines().collect();

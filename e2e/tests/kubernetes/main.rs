@@ -1,8 +1,8 @@
-//! The promises about Kubernetes, held against a real one: API server, kubelet and containers.
+//! End-to-end tests against a real Kubernetes cluster, with API server, kubelet and containers.
 //!
-//! With `--ignored` they run on whatever `KUBECONFIG` names, and share one installed
-//! chart. What was measured is printed.
-#![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
+//! With `--ignored`, they run on the cluster in `KUBECONFIG` and share one chart release.
+//! Measurements are printed.
+#![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod bad_manifests;
 mod broker_deleted;

@@ -1,4 +1,4 @@
-//! Clusters in other namespaces than the operator's own.
+//! Clusters in namespaces other than the operator's.
 
 use std::time::Instant;
 
@@ -34,7 +34,7 @@ async fn a_namespace_may_leave_the_operator_or_be_deleted_and_nothing_hangs() {
         claim.await.expect("the claim stays");
 
         start_cluster("going").await;
-        // Kubernetes looks again after half of the time that the pod has to stop: a minute.
+        // Kubernetes rechecks after half the pod's grace period, which is one minute.
         let start = Instant::now();
         kube.delete_namespace(more).await;
         let took = start.elapsed();

@@ -1,4 +1,4 @@
-//! An operator may stop at any time: what it misses is made up for.
+//! The operator may stop at any time, and its successor catches up.
 
 use std::time::{Duration, Instant};
 
@@ -8,18 +8,18 @@ use headwater_e2e::seed;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-/// How an operator ends.
+/// The way in which the operator is stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
-    /// Its pod is deleted, with no time to stop.
+    /// Its pod is deleted with no grace period.
     Deleted,
-    /// It loses its Lease, and stops on the spot with everything half done.
+    /// It loses its Lease and stops immediately, leaving its work unfinished.
     Deposed,
 }
 
 const ENDS: [End; 3] = [End::Deposed, End::Deleted, End::Deleted];
 const TOPICS: u32 = 20;
-/// An operator notices within 2 s that the Lease is another's, so that work must last longer.
+/// Stretches the work beyond the 2 s that an operator takes to notice the loss of its Lease.
 const PAUSE_DEPOSED: Duration = Duration::from_millis(130);
 
 #[tokio::test(flavor = "multi_thread")]
@@ -55,7 +55,7 @@ async fn an_operator_that_ends_in_the_middle_of_its_work_is_followed_by_one_that
         for number in 0..TOPICS {
             kube.ready::<Topic>(NAMESPACE, &name(number)).await;
         }
-        // A cluster is formed once, whoever of the two operators did it.
+        // The cluster is formed exactly once, by either operator.
         let id = kube.cluster_id(&new).await;
         let secret = kube.secret(&new).await;
         let formed = (&secret["clusterId"], secret["formed"].as_str());
@@ -66,7 +66,7 @@ async fn an_operator_that_ends_in_the_middle_of_its_work_is_followed_by_one_that
             assert_eq!(
                 kube.operator_restarts().await,
                 restarts,
-                "its process ended"
+                "the operator process exited"
             );
         }
         kube.discard_cluster(&new).await;

@@ -1,4 +1,4 @@
-//! The order shop of `examples/spring-boot-orders`, from its manifests and its images.
+//! Deploys the order shop of `examples/spring-boot-orders` from its manifests and images.
 
 use std::process::Command;
 
@@ -13,7 +13,7 @@ const ID: &str = "6a1f0c5e-0000-4000-8000-000000000001";
 async fn an_order_posted_to_one_service_is_saved_by_the_other() {
     require(&[Tool::Java, Tool::Maven]);
     let example = repository().join("examples/spring-boot-orders");
-    // While another test has its turn.
+    // Build the images before waiting for exclusive access to the cluster.
     let packed = Command::new(example.join("images")).status();
     assert!(packed.expect("bash runs").success(), "there are no images");
     let kube = Kubernetes::start().await;
@@ -35,7 +35,7 @@ async fn an_order_posted_to_one_service_is_saved_by_the_other() {
     let post = post.header("Content-Type", "application/json");
     let answer = post.body(order.to_string()).send().await.unwrap();
     assert!(answer.status().is_success(), "{answer:?}");
-    // What this answers comes out of the database.
+    // This response is read from the database.
     let saved = kube.eventually("the order is saved", async || {
         let answer = client.get(&orders).send().await.ok()?.text().await.ok()?;
         let orders: Value = serde_json::from_str(&answer).ok()?;

@@ -1,4 +1,4 @@
-//! The operator has the rights that it needs, and no others.
+//! The operator has exactly the RBAC permissions that it needs.
 
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE};
 use k8s_openapi::api::authorization::v1::{
@@ -9,10 +9,10 @@ use kube::api::PostParams;
 const USER: &str = "system:serviceaccount:headwater:headwater-operator";
 const OWN: Option<&str> = Some(NAMESPACE);
 const OTHER: Option<&str> = Some("default");
-/// All namespaces, or a resource that is in none.
+/// All namespaces, or a cluster-scoped resource.
 const ALL: Option<&str> = None;
 
-/// Verbs, `resource` or `resource/subresource`, and its group, by place.
+/// Verbs, `resource` or `resource/subresource`, API group and namespace.
 type Right = (
     &'static str,
     &'static str,
@@ -43,7 +43,7 @@ const MAY_NOT: &[Right] = &[
     // Secrets are fetched by name.
     ("list watch update deletecollection", "secrets", "", OWN),
     ("get list watch create patch delete", "secrets", "", OTHER),
-    // Specs are people's, and so is the end of a resource.
+    // Only users write specs and delete resources.
     (
         "create update delete deletecollection",
         "topics",
@@ -57,14 +57,14 @@ const MAY_NOT: &[Right] = &[
         ALL,
     ),
     ("patch", "clusters/status", "headwater.dev", OTHER),
-    // Brokers are restarted by eviction and by nothing else.
+    // Brokers are restarted only by eviction.
     ("get create patch update delete", "pods", "", OWN),
     ("create", "pods/exec", "", OWN),
     ("create", "pods/portforward", "", OWN),
     ("get", "pods/log", "", OWN),
     ("get list watch", "pods", "", OTHER),
     ("create", "pods/eviction", "", OTHER),
-    // Claims are made by the StatefulSet's controller.
+    // The StatefulSet controller creates the claims.
     ("get create", "persistentvolumeclaims", "", OWN),
     ("get list patch delete", "persistentvolumeclaims", "", OTHER),
     (

@@ -1,4 +1,4 @@
-//! A Cluster of several brokers with one Topic of the same name, and what tests do with it.
+//! A fixture with a multi-broker Cluster and one Topic of the same name.
 
 use std::time::{Duration, Instant};
 
@@ -19,7 +19,8 @@ pub(crate) struct Several<'a> {
 }
 
 impl<'a> Several<'a> {
-    /// Applies both resources at once, as from one file. `spec` has the Cluster's fields beside its storage.
+    /// Applies both resources together, as if from one file. `spec` holds the Cluster's fields
+    /// other than storage.
     pub(crate) async fn start(kube: &'a Kubernetes, name: &'static str, spec: &str) -> Several<'a> {
         let start = Instant::now();
         let both = cluster(name, &format!("{{storage: {{size: 1Gi}}, {spec}}}"))
@@ -48,7 +49,7 @@ impl<'a> Several<'a> {
         )
     }
 
-    /// Ends a load. No record has failed, and each is there once.
+    /// Stops a load, and asserts that no record failed and each is stored exactly once.
     pub(crate) async fn finish(&self, client: &Client, load: Load) {
         let history = load.finish().await;
         eprintln!(
@@ -67,7 +68,7 @@ impl<'a> Several<'a> {
             .await;
     }
 
-    /// The same, and waits until it is done.
+    /// Patches the Cluster's spec and waits until it is ready.
     pub(crate) async fn change(&self, spec: Value) {
         let start = Instant::now();
         self.ask(spec.clone()).await;
@@ -75,7 +76,7 @@ impl<'a> Several<'a> {
         eprintln!("{}: {spec} took {:.1?}", self.name, start.elapsed());
     }
 
-    /// Patches the Topic's spec, and waits until it is done.
+    /// Patches the Topic's spec and waits until it is ready.
     pub(crate) async fn change_topic(&self, spec: Value) -> Topic {
         self.kube
             .patch::<Topic>(NAMESPACE, self.name, json!({"spec": spec}))
@@ -115,7 +116,7 @@ impl<'a> Several<'a> {
         cluster.status.unwrap().brokers
     }
 
-    /// The pod of the quorum's leader, which leads partitions too.
+    /// Returns the pod of the quorum leader, which also leads partitions.
     pub(crate) async fn leader(&self, client: &Client) -> String {
         let leader = client.admin().quorum().await.unwrap().leader;
         let mut brokers = self.brokers().await.into_iter();
@@ -135,7 +136,7 @@ impl<'a> Several<'a> {
         self.replaced(&lost).await;
     }
 
-    /// Waits until a broker with a new id has taken a place, and all replicas are in sync.
+    /// Waits until a broker with a new id has replaced `lost` and all replicas are in sync.
     pub(crate) async fn replaced(&self, lost: &BrokerStatus) {
         let start = Instant::now();
         let is_replaced = |cluster: &Cluster| {

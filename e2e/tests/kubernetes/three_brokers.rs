@@ -1,4 +1,4 @@
-//! The life of a cluster of three brokers, under one load through one forwarded port.
+//! The lifecycle of a three-broker cluster, under one continuous load through one forwarded port.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -109,7 +109,7 @@ async fn budget_allows(three: &Several<'_>, pods: i32) {
         .await;
 }
 
-/// Each pod restarts, and never two at a time.
+/// Triggers a rolling restart, and asserts that every pod restarts and never two at once.
 async fn roll(three: &Several<'_>) {
     let before = three.pod_uids().await;
     let two_are_down = |cluster: &Cluster| cluster.status.as_ref().unwrap().ready_replicas < 2;

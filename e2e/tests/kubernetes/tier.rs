@@ -1,4 +1,5 @@
-//! Sealed segments of a Cluster go to a real S3 server in the same Kubernetes, and come back.
+//! A Cluster uploads sealed segments to a real S3 server in the same Kubernetes cluster, and reads
+//! them back.
 
 use std::time::Instant;
 
@@ -13,10 +14,10 @@ use headwater_wait::{Wait, observe};
 use k8s_openapi::api::core::v1::{Pod, Secret};
 
 const PARTITIONS: u32 = 2;
-/// Enough for some segments of the smallest size.
+/// Enough to fill several segments of the minimum size.
 const RECORDS: u32 = 20_000;
 const SEGMENT_BYTES: i64 = 64 << 10;
-/// Small segments, and no waiting.
+/// Small segments and short intervals.
 pub(crate) const QUICK: &str = "topicDefaults: {maxMessageBytes: 64Ki}, config: {topics.segment_bytes: 64KiB, tier.commit_interval: 250ms, \
                      storage.retention_check_interval: 200ms}";
 
@@ -30,7 +31,7 @@ async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
     let mut history = tiered(&kube).await;
     stays_in_its_bucket(&kube, &spec).await;
 
-    // A pod that is deleted comes back to what is in the tier.
+    // A recreated pod still serves the tiered records.
     let old = uid(&kube.broker("tiered").await);
     kube.delete::<Pod>(NAMESPACE, "tiered-0").await;
     kube.replaced("tiered", &old).await;
@@ -62,11 +63,11 @@ async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
     kube.delete::<Secret>(NAMESPACE, "tier-key").await;
 }
 
-/// What a broker finds wrong stands where people of Kubernetes look.
+/// A broker's finding appears in the Cluster's status and in `kubectl get`.
 async fn says_that_its_tier_is_away(kube: &Kubernetes) {
     let start = Instant::now();
     let finding = kube
-        .eventually("the Cluster says that its tier is away", async || {
+        .eventually("the Cluster reports that its tier is unavailable", async || {
             let cluster: Cluster = kube.get(NAMESPACE, "tiered").await;
             cluster.status?.findings.into_iter().next()
         })
@@ -78,7 +79,7 @@ async fn says_that_its_tier_is_away(kube: &Kubernetes) {
     assert!(listed.contains("TIER_UNAVAILABLE"), "{listed}");
 }
 
-/// A Cluster with that tier.
+/// Returns a Cluster spec with the given tier.
 fn spec(tier: &str) -> String {
     format!("{{storage: {{size: 1Gi}}, {QUICK}, tier: {tier}}}")
 }
@@ -104,7 +105,7 @@ async fn waits_for_its_secret(kube: &Kubernetes, storage: &ObjectStorage, spec: 
     eprintln!("ready {:.1?} after the Secret", start.elapsed());
 }
 
-/// A tier that holds records is neither moved nor removed, and the broker goes on.
+/// A tier that holds records cannot be moved or removed, and the broker keeps running.
 async fn stays_in_its_bucket(kube: &Kubernetes, spec: &str) {
     let before = uid(&kube.broker("tiered").await);
     let moved = spec.replace("e2e/tiered", "e2e/moved");
@@ -127,7 +128,7 @@ async fn stays_in_its_bucket(kube: &Kubernetes, spec: &str) {
     assert_eq!(after, before, "the broker was restarted");
 }
 
-/// A Topic whose records leave the broker's disk at once; all it was given can be read.
+/// Creates a Topic whose local copies are deleted immediately, fills it and reads everything back.
 async fn tiered(kube: &Kubernetes) -> History {
     let of = format!(
         "{{clusterRef: {{name: tiered}}, partitions: {PARTITIONS}, tiering: true, \
@@ -162,14 +163,14 @@ async fn tiered(kube: &Kubernetes) -> History {
     history
 }
 
-/// Everything can be read, and everything in the tier is whole.
+/// Asserts that all records are readable and that the tier verifies.
 async fn intact(kube: &Kubernetes, history: &History) {
     let forward = kube.forward("tiered").await;
     expect_intact(&forward.client().await, &full(), history).await;
     headwater(&forward, &["tier", "verify"]);
 }
 
-/// Waits until only active segments are on the disk.
+/// Waits until only active segments remain on disk.
 async fn settled(forward: &Forward) -> Vec<PartitionTierStatus> {
     let admin = forward.client().await.admin();
     let is_settled = |partition: &PartitionTierStatus| {

@@ -1,9 +1,9 @@
-//! A Topic resource is what its topic becomes, through every change and every mistake.
+//! A Topic resource determines its topic, through valid changes and user mistakes.
 
 use std::time::Duration;
 
 use headwater_client::Client;
-use headwater_client::types::{Topic as Found, TopicConfig};
+use headwater_client::types::{Topic as ClusterTopic, TopicConfig};
 use headwater_crds::{Reason, Topic};
 use headwater_e2e::History;
 use headwater_e2e::kubernetes::{
@@ -11,7 +11,7 @@ use headwater_e2e::kubernetes::{
 };
 use kube::ResourceExt as _;
 
-/// A Kubernetes with the shared Cluster, and a way to it.
+/// A Kubernetes cluster with the shared Cluster, and a client for it.
 struct Bench {
     kube: Kubernetes,
     client: Client,
@@ -31,15 +31,16 @@ impl Bench {
         }
     }
 
-    /// Applies a Topic of the shared Cluster, with more of a spec, and waits until it is ready.
+    /// Applies a Topic of the shared Cluster with additional spec fields, and waits until it is
+    /// ready.
     async fn declare(&self, name: &str, more: &str) -> Topic {
         let yaml = topic(name, &format!("{{clusterRef: {{name: {SHARED}}}, {more}}}"));
         self.kube.apply(NAMESPACE, &yaml).await.unwrap();
         self.kube.ready(NAMESPACE, name).await
     }
 
-    /// The topic as the cluster has it.
-    async fn found(&self, name: &str) -> Option<Found> {
+    /// Gets the topic from the brokers.
+    async fn found(&self, name: &str) -> Option<ClusterTopic> {
         match self.client.admin().get_topic(&full(name)).await {
             Ok(topic) => Some(topic),
             Err(error) if error.reason() == "TOPIC_NOT_FOUND" => None,
@@ -50,7 +51,7 @@ impl Bench {
     async fn is_gone(&self, name: &str) {
         let gone = async || self.found(name).await.is_none().then_some(());
         self.kube
-            .eventually(&format!("topic {name} goes"), gone)
+            .eventually(&format!("topic {name} is deleted"), gone)
             .await;
     }
 
@@ -124,7 +125,7 @@ async fn a_changed_topic_is_changed_in_the_cluster_with_its_records_in_place() {
     assert!(note.contains("retention.time from 1d to 36h"), "{note}");
     bench.expect_intact("altered", &history).await;
 
-    // What is not said any more has the default again.
+    // Omitted settings return to their defaults.
     bench.declare("altered", "partitions: 4").await;
     let settings = bench.found("altered").await.unwrap().config.unwrap();
     assert_eq!(settings, TopicConfig::default());
@@ -169,7 +170,7 @@ async fn a_topic_with_policy_delete_goes_with_its_records() {
     assert!(bench.found("dropped").await.is_none());
     bench.told("dropped", "TopicDeleted").await;
 
-    // The policy that counts is the last one.
+    // The latest policy applies.
     bench.declare("dropped", "deletionPolicy: Delete").await;
     let kept = bench.declare("dropped", "deletionPolicy: Retain").await;
     assert!(kept.finalizers().is_empty(), "{:?}", kept.finalizers());
@@ -204,7 +205,7 @@ async fn a_topic_changed_past_its_resource_is_repaired() {
     let settings = bench.found("drifted").await.unwrap().config.unwrap();
     assert_eq!(settings.retention_ms, Some(86_400_000));
 
-    // One that was deleted past its resource is made again, empty, and that is told.
+    // A topic that was deleted outside Kubernetes is recreated empty, with an event.
     let old = id(&bench.kube.ready(NAMESPACE, "drifted").await);
     admin.delete_topic(&full("drifted"), None).await.unwrap();
     let note = bench.told("drifted", "TopicMadeAgain").await;
@@ -236,7 +237,8 @@ async fn a_topic_that_exists_is_adopted_with_its_records() {
     assert_eq!(settings.retention_ms, Some(172_800_000));
     bench.expect_intact("adopted", &history).await;
 
-    // One with more partitions than the resource says is left as it is, and the resource says so.
+    // A topic with more partitions than its resource is left unchanged, and the resource reports
+    // that.
     admin
         .create_topic(&full("larger"), 5, TopicConfig::default(), false)
         .await
@@ -285,7 +287,8 @@ async fn a_cluster_takes_topics_of_the_namespaces_that_it_names() {
         assert_eq!(taken.status.unwrap().topic_name, Some(name.clone()));
         let history = produce(&bench.client, &name, 1, 100).await;
 
-        // Taken away again: the resource is followed no longer, and the topic stays.
+        // After the namespace is removed again, the resource is no longer reconciled and the topic
+        // is kept.
         kube.apply(NAMESPACE, &shared("")).await.unwrap();
         kube.not_ready::<Topic>(apart, "far", reason).await;
         expect_intact(&bench.client, &name, &history).await;
@@ -313,7 +316,7 @@ async fn of_two_resources_for_one_topic_the_older_counts() {
     let older = bench
         .declare("older", "topicName: contested, partitions: 2")
         .await;
-    // Times of creation are in whole seconds.
+    // Creation timestamps have a resolution of one second.
     tokio::time::sleep(Duration::from_millis(1_100)).await;
     let spec = format!(
         "{{clusterRef: {{name: {SHARED}}}, topicName: contested, partitions: 3, \
@@ -328,11 +331,11 @@ async fn of_two_resources_for_one_topic_the_older_counts() {
     assert!(message.contains(&full("older")), "{message}");
     assert_eq!(bench.found("contested").await.unwrap().partitions, 2);
 
-    // The topic is not the younger one's to delete.
+    // The younger resource does not own the topic, so deleting it keeps the topic.
     bench.delete("younger").await;
     assert_eq!(bench.found("contested").await.unwrap().topic_id, id(&older));
 
-    // Under another name it has a topic of its own.
+    // With another topic name, it gets its own topic.
     kube.apply(NAMESPACE, &topic("younger", &spec))
         .await
         .unwrap();
@@ -346,7 +349,7 @@ async fn of_two_resources_for_one_topic_the_older_counts() {
     bench.delete("younger").await;
     bench.is_gone("uncontested").await;
 
-    // When the older one goes, the younger takes its place, with the same topic.
+    // When the older resource is deleted, the younger one adopts the same topic.
     kube.apply(NAMESPACE, &topic("younger", &spec))
         .await
         .unwrap();

@@ -1,4 +1,4 @@
-//! The operator may go and come back; neither data nor anybody's deletion waits for it.
+//! The operator can be uninstalled and reinstalled without losing data or blocking deletions.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,7 @@ use headwater_e2e::kubernetes::{
 };
 use kube::ResourceExt as _;
 
-/// Longer than a deletion that waits for nobody takes.
+/// Upper bound for a deletion that no finalizer blocks.
 const AT_ONCE: Duration = Duration::from_secs(30);
 
 const PARTITIONS: u32 = 2;
@@ -18,7 +18,7 @@ fn of_shared(name: &str, more: &str) -> String {
     topic(name, &format!("{{clusterRef: {reference}{more}}}"))
 }
 
-/// The shared Cluster, which takes topics of a namespace besides its own.
+/// Makes the shared Cluster accept Topics from `namespace` as well as its own.
 async fn share_with(kube: &Kubernetes, namespace: &str) {
     let also = format!("[{NAMESPACE}, {namespace}]");
     let spec = format!("{{storage: {{size: 1Gi}}, topicNamespaces: {also}}}");
@@ -66,11 +66,11 @@ async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_w
         3
     );
 
-    // Brokers serve on without an operator.
+    // Brokers keep serving without an operator.
     history.merge(produce(&client, &name, PARTITIONS, 500).await);
     let kept: Cluster = kube.get(NAMESPACE, SHARED).await;
     assert_eq!((kept.uid(), &kept.spec), (resource.uid(), &resource.spec));
-    // What it would have deleted is nobody's to wait for.
+    // The finalizer was removed, so this deletion does not wait for the operator.
     let released: Topic = kube.get(NAMESPACE, "dropped-later").await;
     assert!(
         released.finalizers().is_empty(),
@@ -86,7 +86,7 @@ async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_w
 
     let start = Instant::now();
     kube.install();
-    // It has changes to look at: the topics of the namespace that is gone are no longer taken.
+    // This changes the spec: Topics from other namespaces are no longer accepted.
     kube.shared().await;
     eprintln!(
         "an operator that is installed again acts after {:?}",

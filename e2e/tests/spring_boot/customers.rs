@@ -1,4 +1,4 @@
-//! Customers who order one after another, and try again until each order is accepted.
+//! Customers that place orders sequentially and retry until each is accepted.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,26 +12,26 @@ use tokio::task::JoinSet;
 
 use crate::shop::Shop;
 
-/// Between two tries while a service is away.
+/// Retry backoff while a service is down.
 const PAUSE: Duration = Duration::from_millis(50);
-/// One order of so many is for a product that does not exist.
+/// One in this many orders is for a product that does not exist.
 const ONE_IMPOSSIBLE_OF: u32 = 25;
-/// One order of so many is posted once more after it was accepted.
+/// One in this many orders is posted again after it was accepted.
 const ONE_REPEATED_OF: u32 = 10;
 
 /// An order that was accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Order {
-    /// Its idempotency key.
+    /// The idempotency key.
     pub(crate) id: String,
-    /// Whether there is such a product.
+    /// Whether the product exists.
     pub(crate) possible: bool,
 }
 
-/// Customers, each with the orders that were accepted of it, in order.
+/// Each customer's accepted orders, in order.
 pub(crate) type Accepted = Vec<(String, Vec<Order>)>;
 
-/// Customers at work.
+/// The running customer tasks.
 pub(crate) struct Customers {
     tasks: JoinSet<(String, Vec<Order>)>,
     accepted: watch::Receiver<usize>,
@@ -39,7 +39,7 @@ pub(crate) struct Customers {
 }
 
 impl Customers {
-    /// Lets `count` customers post `orders` each, as far as [`Customers::allow`] permits.
+    /// Starts `count` customers that post `orders` each, as far as [`Customers::allow`] permits.
     pub(crate) fn start(shop: &Shop, count: usize, orders: usize, seed: u64) -> Customers {
         let (told, accepted) = watch::channel(0);
         let told = Arc::new(told);
@@ -59,18 +59,19 @@ impl Customers {
         }
     }
 
-    /// Permits so many more orders. Without a limit, all orders would be posted during the first restart.
+    /// Permits `orders` more orders. Without a limit, all orders would be posted during the first
+    /// restart.
     pub(crate) fn allow(&self, orders: usize) {
         self.allowed.add_permits(orders);
     }
 
-    /// Waits until so many orders were accepted of all customers.
+    /// Waits until `orders` orders have been accepted in total.
     pub(crate) async fn wait_for(&mut self, orders: usize) {
         let reached = self.accepted.wait_for(|accepted| orders <= *accepted).await;
-        reached.expect("the customers go on until then");
+        reached.expect("the customers run until then");
     }
 
-    /// Permits the remaining orders, waits for the last one, and says what was accepted.
+    /// Permits the remaining orders, waits for the last one, and returns the accepted orders.
     pub(crate) async fn finish(self) -> Accepted {
         self.allow(Semaphore::MAX_PERMITS / 2);
         self.tasks.join_all().await
@@ -120,7 +121,7 @@ async fn post(client: &Client, url: &str, id: &str, body: &Value) {
             Ok(StatusCode::ACCEPTED) => return,
             Ok(status) => assert!(
                 status.is_server_error(),
-                "{body} was answered with {status}"
+                "{body} got status {status}"
             ),
             Err(_away) => tokio::time::sleep(PAUSE).await,
         }

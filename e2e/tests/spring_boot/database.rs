@@ -1,4 +1,4 @@
-//! Where the orders are kept: H2 in a file, or a PostgreSQL of the test's own.
+//! The order database: an H2 file, or a PostgreSQL server started by the test.
 
 use std::path::{Path, PathBuf};
 
@@ -6,19 +6,19 @@ use headwater_e2e::Postgres;
 
 use crate::services::h2;
 
-/// All orders that were processed, the first one first, without a header.
+/// Selects all processed orders, oldest first.
 const ORDERS: &str = "select customer, id, state from orders order by number";
 
 /// A database of the order processor.
 pub(crate) enum Database {
-    /// Inside of the processor, which must have stopped to let others read.
+    /// Embedded in the processor, which must be stopped before the test can read it.
     H2(PathBuf),
-    /// A server, which ends with the test.
+    /// A server that stops with the test.
     Postgres(Postgres),
 }
 
 impl Database {
-    /// What the processor has to know.
+    /// Returns the environment variables that point the processor at this database.
     pub(crate) fn environment(&self) -> Vec<(&'static str, String)> {
         match self {
             Database::H2(file) => vec![("SPRING_DATASOURCE_URL", h2_url(file))],

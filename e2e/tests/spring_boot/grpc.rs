@@ -1,4 +1,4 @@
-//! The programs of `examples/grpc`: each sends an order of Alice, and reads all orders.
+//! The programs of `examples/grpc`. Each sends an order for Alice and reads all orders.
 
 use std::process::{Command, Stdio};
 
@@ -28,7 +28,7 @@ pub(crate) async fn orders_arrive(shop: &Shop) {
     shop.wait_until_processed(&accepted).await;
 }
 
-/// Runs a command in the folder of a language; what it says on standard output.
+/// Runs a command in a language's directory and returns its stdout.
 fn run(language: &str, command: &[&str]) -> String {
     let output = Command::new(command[0])
         .args(&command[1..])

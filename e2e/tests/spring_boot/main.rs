@@ -1,7 +1,8 @@
-//! `examples/spring-boot-orders` keeps each accepted order exactly once, and in order for each customer, whatever is killed.
+//! `examples/spring-boot-orders` stores each accepted order exactly once, and in order per
+//! customer, whichever process is killed.
 //!
-//! Some hundred orders, or as many as `ORDERS` says.
-#![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
+//! Uses a few hundred orders, or the number in `ORDERS`.
+#![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod customers;
 mod database;
@@ -25,7 +26,7 @@ use shop::Shop;
 
 const CUSTOMERS: usize = 20;
 const PARTITIONS: u32 = 3;
-/// Longer than any run takes that makes progress.
+/// Longer than any run that makes progress.
 const PATIENCE: Duration = Duration::from_secs(3600);
 
 #[tokio::test(flavor = "multi_thread")]
@@ -70,7 +71,7 @@ async fn kill_under_load(database: Database, brokers: usize) {
         shop.wait_until_processed(&accepted).await;
         (accepted, posted)
     };
-    let (accepted, posted) = tokio::time::timeout(PATIENCE, work).await.expect("it ends");
+    let (accepted, posted) = tokio::time::timeout(PATIENCE, work).await.expect("the run finishes in time");
     eprintln!(
         "{orders} orders posted in {posted:?} with {kills} kills, all processed after {:?}",
         start.elapsed()
@@ -82,7 +83,7 @@ async fn kill_under_load(database: Database, brokers: usize) {
             let letter = letters.iter().any(|(key, reason, value)| {
                 key == customer && reason.contains("no such product") && value.contains(&order.id)
             });
-            assert!(letter, "{order:?} of {customer} is no dead letter");
+            assert!(letter, "{order:?} of {customer} is not a dead letter");
         }
     }
     shop.processor.stop();
@@ -116,7 +117,7 @@ async fn what_is_no_order_becomes_a_dead_letter(shop: &Shop) {
                 .unwrap();
         }
     }
-    // These are behind them in each partition.
+    // These orders come after the invalid ones in each partition.
     let accepted = Customers::start(shop, CUSTOMERS, 1, 1).finish().await;
     shop.wait_until_processed(&accepted).await;
     let letters = dead_letters(shop).await;
@@ -136,7 +137,7 @@ async fn what_is_no_order_becomes_a_dead_letter(shop: &Shop) {
     }
 }
 
-/// Key, reason and value of each; those that were sent twice, because of a kill, once.
+/// Returns the key, reason and value of each dead letter, without the duplicates that kills cause.
 async fn dead_letters(shop: &Shop) -> BTreeSet<(String, String, String)> {
     let client = shop.brokers[0].client().await;
     let text = |bytes: Option<Bytes>| {
@@ -153,12 +154,12 @@ async fn dead_letters(shop: &Shop) -> BTreeSet<(String, String, String)> {
     parts.collect()
 }
 
-/// What the database holds of each customer, in order.
+/// Returns each customer's orders from the database, in order.
 fn saved(database: &Database) -> BTreeMap<String, Vec<Order>> {
     let mut saved: BTreeMap<String, Vec<Order>> = BTreeMap::new();
     for line in database.orders().lines() {
         let [customer, id, state] = line.split(',').collect::<Vec<_>>()[..] else {
-            panic!("{line} has not three columns");
+            panic!("{line} does not have three columns");
         };
         saved.entry(customer.to_owned()).or_default().push(Order {
             id: id.to_owned(),

@@ -1,4 +1,4 @@
-//! The page of orders in a real browser, which `page.mjs` drives.
+//! Tests the orders page in a real browser, driven by `page.mjs`.
 
 use std::process::Command;
 
@@ -10,5 +10,5 @@ pub(crate) fn shows_what_becomes_of_an_order(shop: &Shop) {
     let mut node = Command::new("node");
     node.arg(repository().join("e2e/tests/spring_boot/page.mjs"));
     let status = node.arg(shop.api.url()).status().expect("node runs");
-    assert!(status.success(), "what failed stands above");
+    assert!(status.success(), "page.mjs failed; see its output above");
 }

@@ -1,4 +1,4 @@
-//! The two services of `examples/spring-boot-orders` as processes, on ports of their own.
+//! The two services of `examples/spring-boot-orders`, as processes on their own ports.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use headwater_e2e::{Process, free_port, repository};
 
-/// How long a service may take to listen: a Java virtual machine on a machine that is busy.
+/// Maximum time for a service to start listening. Allows for a JVM on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// The folder of the example, once both services are built.
+/// The example's directory. Builds both services on first use.
 static EXAMPLE: LazyLock<PathBuf> = LazyLock::new(|| {
     let example = repository().join("examples/spring-boot-orders");
     let status = Command::new(example.join("build")).status();
@@ -32,7 +32,8 @@ pub(crate) struct Service {
 }
 
 impl Service {
-    /// Starts it with these settings, as variables of the environment, and waits until it listens. Its log goes into the folder.
+    /// Starts a service with these environment variables and waits until it listens. Its log is
+    /// written to the given directory.
     pub(crate) fn start(
         name: &'static str,
         environment: Vec<(&'static str, String)>,
@@ -50,19 +51,18 @@ impl Service {
         service
     }
 
-    /// Where it listens.
     pub(crate) fn url(&self) -> String {
         format!("http://127.0.0.1:{}", self.port)
     }
 
-    /// Kills it as `kill -9` does, and starts it again on the same port.
+    /// Kills the service with SIGKILL and restarts it on the same port.
     pub(crate) fn kill_and_restart(&mut self) {
         self.process.kill();
         self.process = spawn(self.name, self.port, &self.environment, &self.folder);
         self.wait_ready();
     }
 
-    /// Asks it to stop, and waits for its end.
+    /// Stops the service gracefully and waits for it to exit.
     pub(crate) fn stop(&mut self) {
         let ended = self.process.stop(PATIENCE);
         assert!(ended.is_some(), "{} does not stop", self.name);
@@ -88,7 +88,7 @@ impl Drop for Service {
     }
 }
 
-/// Runs a program of the database that comes with a service.
+/// Runs a tool from the H2 jar that ships with the processor.
 pub(crate) fn h2(arguments: &[&str]) {
     let libraries = EXAMPLE.join("target/order-processor/lib/*");
     let status = Command::new("java")
@@ -112,13 +112,13 @@ fn spawn(name: &str, port: u16, environment: &[(&str, String)], folder: &Path) -
         .expect("the log can be written");
     let mut command = Command::new("java");
     command
-        // The archive of classes only serves paths that are written as when it was made.
+        // The class data archive works only with paths spelled as when it was created.
         .current_dir(&*EXAMPLE)
         .arg(format!("-XX:SharedArchiveFile=target/{name}/classes.jsa"))
         .args(["-XX:TieredStopAtLevel=1", "-jar"])
         .arg(format!("target/{name}/{name}.jar"))
         .env("SERVER_PORT", port.to_string())
-        // Settings of Kafka's clients are logged at each start otherwise.
+        // Otherwise the Kafka clients log their configuration on every start.
         .env("LOGGING_LEVEL_ORG_APACHE_KAFKA", "warn")
         .envs(environment.iter().cloned())
         .stdout(log)

@@ -1,4 +1,4 @@
-//! Brokers and both services, all that the example needs.
+//! The brokers and both services of the example.
 
 use headwater_client::types::Partition;
 use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
@@ -15,15 +15,11 @@ const WAIT: Wait = Wait::up_to(crate::PATIENCE);
 
 /// The example's processes. Killed when dropped, the services first.
 pub(crate) struct Shop {
-    /// Where orders are posted.
     pub(crate) api: Service,
-    /// Who saves them.
     pub(crate) processor: Service,
     /// The cluster between the two services.
     pub(crate) brokers: Vec<Broker>,
-    /// Where they are saved.
     pub(crate) database: Database,
-    /// To talk with the services.
     pub(crate) http: Client,
     _logs: TempDir,
     /// Holds the cluster's secret.
@@ -31,9 +27,9 @@ pub(crate) struct Shop {
 }
 
 impl Shop {
-    /// Starts everything, with so many brokers, and waits until it serves.
+    /// Starts everything with `brokers` brokers and waits until it is ready.
     pub(crate) fn open(database: Database, brokers: usize) -> Shop {
-        // An error says that another test was first.
+        // An error means that another test has already installed the provider.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let logs = tempfile::tempdir().expect("a temporary folder");
         let listeners = (0..brokers).map(|_| format!("127.0.0.1:{}", free_port()));
@@ -63,7 +59,7 @@ impl Shop {
         2 + self.brokers.len()
     }
 
-    /// Kills the process with this number and starts it again.
+    /// Kills and restarts the process with this index.
     pub(crate) fn kill_and_restart(&mut self, number: usize) {
         match number {
             0 => self.processor.kill_and_restart(),
@@ -91,7 +87,7 @@ impl Shop {
         .await;
     }
 
-    /// Waits until the last order of each customer is in the database, and so all before it.
+    /// Waits until each customer's last order, and therefore all earlier ones, is in the database.
     pub(crate) async fn wait_until_processed(&self, accepted: &Accepted) {
         for (customer, orders) in accepted {
             let url = format!("{}/orders?customer={customer}", self.processor.url());
@@ -106,7 +102,7 @@ impl Shop {
     }
 }
 
-/// The id of the newest order, if there is one and the processor answers.
+/// Returns the id of the newest order, if there is one and the processor responds.
 async fn newest(client: &Client, url: &str) -> Option<String> {
     let answer = client.get(url).send().await.ok()?.text().await.ok()?;
     let orders: Value = serde_json::from_str(&answer).ok()?;

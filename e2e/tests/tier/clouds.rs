@@ -1,5 +1,5 @@
-//! Azure Blob Storage and Google Cloud Storage, as their emulators understand them: azurite and fake-gcs-server. Both
-//! enforce conditions on writes, without which a broker does not start.
+//! Azure Blob Storage and Google Cloud Storage, through their emulators azurite and
+//! fake-gcs-server. Both enforce conditional writes, without which a broker does not start.
 
 use std::path::Path;
 
@@ -32,7 +32,7 @@ async fn flights_come_back_from_fake_gcs_server_as_they_went_in() {
     there_and_back(stage, 1, &many(), &server.url("e2e")).await;
 }
 
-/// The library that signs requests logs the whole of a file of credentials that it cannot read.
+/// The request signing library logs the whole content of a credentials file that it cannot parse.
 #[test]
 fn what_is_in_credentials_is_not_logged() {
     const SECRET: &str = "aHVzaC1odXNoLWh1c2g=";
@@ -54,12 +54,12 @@ fn what_is_in_credentials_is_not_logged() {
     for (url, files) in cases {
         let credentials = Credentials::of(files);
         let log = log_of(url, credentials.path());
-        assert!(log.contains("the tier does not"), "{url}: {log}");
+        assert!(log.contains("the tier's object store is unavailable"), "{url}: {log}");
         assert!(!log.contains(SECRET), "{url}: {log}");
     }
 }
 
-/// What a broker logs whose store cannot be used.
+/// Returns the log of a broker whose store is unusable.
 fn log_of(url: &str, credentials: &Path) -> String {
     let mut broker = Broker::start_with(BrokerOptions {
         settings: vec![

@@ -1,4 +1,4 @@
-//! What the tier relies on with its store, held against real servers, with the broker's own way to them.
+//! Runs the store contract suite against real servers, through the broker's own store client.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -11,10 +11,10 @@ use headwater_tier::store::suite;
 use crate::emulators::{Azurite, FakeGcs};
 use crate::stage::{Credentials, together};
 
-/// What brokers send.
+/// The multipart part size that brokers use.
 const PART_BYTES: usize = 5 << 20;
 
-/// Each test of the suite has a prefix of its own.
+/// Runs the suite. Each of its tests gets its own prefix.
 async fn keeps_the_contract(
     url: impl Fn(&str) -> String,
     credentials: &Credentials,
@@ -52,7 +52,8 @@ async fn azurite_keeps_the_contract() {
     keeps_the_contract(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
 }
 
-/// It knows no uploads in parts, as opendal makes them (0.59.5): no object of the suite has several here.
+/// fake-gcs-server does not support opendal's (0.59.5) multipart uploads, so the part size exceeds
+/// every object of the suite.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs fake-gcs-server"]
 async fn fake_gcs_server_keeps_the_contract() {

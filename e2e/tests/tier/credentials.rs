@@ -1,4 +1,4 @@
-//! Credentials: where they may be, and what happens when they are wrong, or change while a broker runs.
+//! Credential sources, wrong credentials, and rotation while a broker runs.
 
 use headwater_e2e::{Account, Versitygw};
 use headwater_wait::{Wait, observe};
@@ -34,7 +34,7 @@ async fn credentials_are_replaced_while_the_broker_runs() {
     produce(&stage, &lines(0));
     let before = stage.settled("t").await;
 
-    // As a Secret is rotated: the new one is there, and a little later the old one is no good.
+    // Like a Secret rotation: the new key appears, and the old one is revoked shortly after.
     credentials.replace(&second);
     server.remove(&first);
     produce(&stage, &lines(3_000));
@@ -65,7 +65,7 @@ async fn a_broker_with_wrong_credentials_serves_says_so_and_catches_up_when_they
     eprintln!("$ headwater tier status t\n{shown}");
     assert!(finding.remedy.contains("credentials"), "{finding:?}");
     for said in [&finding.message, &shown, &stage.broker.log()] {
-        assert!(!said.contains(&wrong.secret), "a secret is told: {said}");
+        assert!(!said.contains(&wrong.secret), "a secret was leaked: {said}");
     }
 
     credentials.replace(server.root());
@@ -75,7 +75,7 @@ async fn a_broker_with_wrong_credentials_serves_says_so_and_catches_up_when_they
     stage.verify();
 }
 
-/// A broker that has to find its credentials itself has found them, and keeps them to itself.
+/// Asserts that a broker finds its credentials in the environment and does not leak them.
 async fn served_from(url: &str, variables: &[(&str, &str)], secret: &str) {
     let _turn = together().await;
     let stage = Stage::in_environment(url, variables);
@@ -86,7 +86,7 @@ async fn served_from(url: &str, variables: &[(&str, &str)], secret: &str) {
     assert!(stage.run(&["consume", "t"]) == lines(0));
     let said = stage.said().await;
     assert!(said.contains("headwater_tier_uploaded_bytes_total"));
-    assert!(!said.contains(secret), "a secret is told: {said}");
+    assert!(!said.contains(secret), "a secret was leaked: {said}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -104,7 +104,8 @@ async fn credentials_for_s3_come_from_the_environment() {
     served_from(&url, &variables, secret).await;
 }
 
-/// As a pod's role gives them (EKS Pod Identity, ECS): for a short time, by an address that the environment names.
+/// As with a pod's role (EKS Pod Identity, ECS): temporary credentials from a URL named in the
+/// environment.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs versitygw"]
 async fn credentials_for_s3_come_from_the_role_of_a_pod() {
@@ -140,20 +141,21 @@ async fn credentials_for_google_come_from_the_environment() {
     served_from(&server.url("e2e"), &variables, FakeGcs::SUBJECT).await;
 }
 
-/// A broker serves without them, and says where it has looked.
+/// Asserts that a broker serves without valid credentials and logs where it looked for them.
+/// Returns its diagnostics.
 async fn denied_with(url: &str, variables: &[(&str, &str)], secret: &str) -> String {
     let stage = Stage::in_environment(url, variables);
     let log = Wait::seconds(30)
         .every_ms(20)
         .until("the broker logs the denial", async || {
             observe(stage.broker.log(), |log| {
-                log.contains("the tier does not answer")
+                log.contains("the tier's object store is unavailable")
             })
         })
         .await;
     for place in [
         "check the credentials",
-        "credentials are looked for in",
+        "credentials are looked up in",
         "environment (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
         "role",
         "tier.credentials_dir is not set",
@@ -161,7 +163,7 @@ async fn denied_with(url: &str, variables: &[(&str, &str)], secret: &str) -> Str
         assert!(log.contains(place), "{place}: {log}");
     }
     let said = stage.said().await;
-    assert!(!said.contains(secret), "a secret is told: {said}");
+    assert!(!said.contains(secret), "a secret was leaked: {said}");
     said
 }
 
@@ -181,7 +183,7 @@ async fn wrong_credentials_of_the_environment_are_told_by_their_place_and_not_sh
 #[tokio::test(flavor = "multi_thread")]
 async fn a_broker_without_credentials_serves_and_says_where_it_has_looked() {
     let server = S3Server::start().await;
-    // Only half of them, and no machine to ask.
+    // Only half of a key pair, and no instance metadata service.
     let secret = Account::new("half").secret;
     let variables = [
         ("AWS_SECRET_ACCESS_KEY", secret.as_str()),

@@ -1,4 +1,4 @@
-//! Objects that are not what they were: what is lost is named, and nothing else is.
+//! Damaged objects: the lost ranges are reported, and nothing else is affected.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -8,17 +8,18 @@ use headwater_e2e::Versitygw;
 
 use crate::stage::{Credentials, SMALLEST, Stage, segment_objects, together};
 
-/// Exit code of `headwater consume` when it has shown a part.
+/// Exit code of `headwater consume` after partial output.
 const PARTLY: i32 = 5;
 
-/// A byte that every segment has: the size of batches depends on timing, and a segment may hold a single record.
+/// A position that exists in every segment: batch sizes depend on timing, and a segment may hold a
+/// single record.
 const IN_FIRST_RECORD: u64 = 100;
 
-/// What happens to objects in the store's folder.
+/// A way to damage an object in the store's directory.
 struct Damage {
-    /// How a check calls it.
+    /// The problem kind that `tier verify` reports.
     kind: &'static str,
-    /// Whether it can be seen without reading.
+    /// Whether `--quick` detects it.
     is_quickly_seen: bool,
     harm: fn(&Path),
 }
@@ -49,7 +50,7 @@ const DAMAGE: [Damage; 3] = [
     },
 ];
 
-/// A place outside of the bucket.
+/// A path outside the bucket, to move an object to.
 fn aside(object: &Path) -> PathBuf {
     let mut folders = object.ancestors();
     let data = folders.find(|folder| folder.ends_with("data")).unwrap();
@@ -75,7 +76,7 @@ async fn damaged_objects_are_named_and_disturb_nothing_else() {
         stage.settled(topic).await;
     }
     stage.verify();
-    // What is in the broker's memory is as good as ever.
+    // Restart, because the broker's caches still hold intact data.
     assert!(stage.broker.stop().success());
     stage.broker.restart();
 
@@ -113,7 +114,8 @@ async fn damaged_objects_are_named_and_disturb_nothing_else() {
         let line = line.unwrap_or_else(|| panic!("{key} is not in:\n{whole}"));
         assert!(line.contains(damage.kind), "{line}");
 
-        // All before it is read; then it is named; and all behind it is read.
+        // The records before the object are read, then the damage is reported, and the records
+        // after it are still readable.
         let from = place.to_string();
         let (code, said) = stage.refused(&["consume", "t", "--from", &from]);
         let told = said.lines().skip_while(|line| line.contains("xxx"));
@@ -149,7 +151,7 @@ async fn damaged_objects_are_named_and_disturb_nothing_else() {
         );
     }
 
-    // An object that comes back is as good as ever.
+    // A restored object is readable again.
     let (_, missing) = harmed[2];
     std::fs::rename(aside(missing), missing).unwrap();
     let from = base_offset(missing).to_string();
@@ -160,7 +162,7 @@ async fn damaged_objects_are_named_and_disturb_nothing_else() {
     );
 }
 
-/// Where the objects of a topic are.
+/// The directory that holds a topic's objects.
 async fn object_folder(server: &Versitygw, stage: &Stage, topic: &str) -> PathBuf {
     let admin = stage.broker.client().await.admin();
     let id = admin.get_topic(topic).await.unwrap().topic_id;

@@ -1,4 +1,4 @@
-//! Servers that stand for two clouds, in memory, on ports of their own. Killed when dropped.
+//! In-memory emulators of two cloud object stores, each on its own port. Killed when dropped.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use headwater_e2e::{Process, free_port};
 
-/// Container and bucket.
+/// Name of the container or bucket.
 const BUCKET: &str = "tier";
-/// How long one may take to listen.
+/// Timeout for a server to start listening.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// One that runs.
+/// A running emulator process.
 struct Server {
     _process: Process,
     port: u16,
@@ -42,7 +42,7 @@ impl Server {
     }
 }
 
-/// The account that every azurite knows, from its documentation.
+/// The well-known account from azurite's documentation.
 const ACCOUNT: &str = "devstoreaccount1";
 const ACCOUNT_KEY: &str =
     "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw==";
@@ -67,7 +67,8 @@ impl Azurite {
                 .collect()
         };
         let server = Server::start("azurite-blob", "npm install azurite@3.35.0", arguments);
-        // A broker makes no containers; a signed request does, and node is there with azurite.
+        // Brokers do not create containers. A signed request does, sent with node, which azurite
+        // needs anyway.
         let port = server.port.to_string();
         let made = Command::new("node")
             .args(["-e", MAKE_CONTAINER, &port, ACCOUNT, ACCOUNT_KEY, BUCKET])
@@ -92,7 +93,7 @@ impl Azurite {
     }
 }
 
-/// "Authorize with Shared Key" of Azure's documentation, for one request.
+/// Implements "Authorize with Shared Key" from Azure's documentation, for one request.
 const MAKE_CONTAINER: &str = r"
 const [port, account, key, container] = process.argv.slice(1);
 const date = new Date().toUTCString(), version = '2021-12-02';
@@ -108,16 +109,16 @@ require('http').request({ host: '127.0.0.1', port, method: 'PUT', path, headers 
   (answer) => process.exit(answer.statusCode === 201 ? 0 : 1)).end();
 ";
 
-/// Google Cloud Storage, and the service that gives tokens for it.
+/// Google Cloud Storage, and its token service.
 pub(crate) struct FakeGcs {
     server: Server,
     credential: String,
-    /// What is exchanged for a token.
+    /// The subject token file, whose content is exchanged for an access token.
     _subject: tempfile::NamedTempFile,
 }
 
 impl FakeGcs {
-    /// What a token is given for.
+    /// The subject token.
     pub(crate) const SUBJECT: &str = "somebody-whose-name-is-a-secret";
 
     pub(crate) fn start() -> FakeGcs {
@@ -182,18 +183,18 @@ fn make_bucket(port: u16) {
     assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
 }
 
-/// fake-gcs-server asks for none, but a client of Google does not do without.
+/// fake-gcs-server needs no token, but Google clients require one.
 const TOKEN: &str = r#"{"access_token":"token","token_type":"Bearer","expires_in":3600,
     "issued_token_type":"urn:ietf:params:oauth:token-type:access_token"}"#;
 
-/// Gives everybody the same answer, until the process ends; says on which port.
+/// Serves `body` in response to every request until the process exits. Returns the port.
 pub(crate) fn serve(body: String) -> u16 {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let port = listener.local_addr().unwrap().port();
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let mut stream = stream.unwrap();
-            // The request is small and comes at once.
+            // The request is small and arrives in one read.
             let _ = stream.read(&mut [0; 16 << 10]);
             let _ = write!(
                 stream,

@@ -1,4 +1,4 @@
-//! How fast segments go to a real S3 server and come back, and how many requests that takes.
+//! Measures upload and cold read throughput against a real S3 server, and the number of requests.
 
 use std::time::Instant;
 
@@ -8,9 +8,9 @@ use crate::flights::many;
 use crate::stage::{Credentials, Stage, alone};
 
 const MIB: u64 = 1 << 20;
-/// Partitions, and bytes of a segment.
+/// Partition count and segment size of each measurement.
 const SUBJECTS: [(usize, u64); 3] = [(1, MIB), (4, MIB), (1, 32 * MIB)];
-/// What changes something, and what a store asks the most for.
+/// The write requests, which object stores charge the most for.
 const WRITES: [&str; 4] = [
     "s3_PutObject",
     "s3_CreateMultipartUpload",
@@ -57,7 +57,7 @@ async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_byte
     stage.run(&["produce", "flights", "--file", file]);
     assert_eq!(stage.metric("headwater_tier_segments_uploaded_total"), 0.0);
 
-    // A topic that was not tiered so far is, from its beginning on.
+    // Enabling tiering uploads the topic from its start.
     let before = puts(server);
     let start = Instant::now();
     stage.run(&["topic", "edit", "flights", "--tiering=true"]);
@@ -70,7 +70,7 @@ async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_byte
         .sum();
     let bytes: i64 = status.iter().map(|partition| partition.tiered_bytes).sum();
 
-    // Nothing is in any cache of the broker's.
+    // Restart to clear the broker's caches.
     assert!(stage.broker.stop().success());
     stage.broker.restart();
     let client = stage.broker.client().await;

@@ -1,4 +1,4 @@
-//! Flights, in the order of their departure.
+//! Flight records, in order of departure.
 
 use headwater_e2e::all_flights;
 
@@ -10,7 +10,7 @@ pub(crate) fn many() -> String {
     std::fs::read_to_string(all_flights()).unwrap()
 }
 
-/// When a flight left.
+/// A flight's departure time.
 pub(crate) fn timestamp_ms(line: &str) -> i64 {
     let rest = line.strip_prefix(TIMESTAMP).unwrap();
     let (number, _) = rest.split_once(',').unwrap();

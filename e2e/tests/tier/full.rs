@@ -1,5 +1,5 @@
-//! A disk that runs full behind a tier: produce is refused, what is not in the tier stays, and nobody has to act once
-//! there is somewhere for it to go.
+//! A full disk with a tier: produce is rejected, records that are not in the tier are kept, and the
+//! broker recovers by itself once it can upload.
 
 use std::time::{Duration, Instant};
 
@@ -12,14 +12,14 @@ use headwater_wait::Wait;
 use crate::stage::{Credentials, Stage, bucket_settings, files, together};
 
 const MIB: u64 = 1 << 20;
-/// Bytes of a batch: four fill a segment.
+/// Batch size. Four batches fill a segment.
 const BATCH_BYTES: usize = 256 << 10;
 const FULL: &str = "STORAGE_FULL";
-/// How long a full disk is watched: long enough for many looks at it and at the tier.
+/// Time for which a full disk is observed: long enough for many disk and tier checks.
 const WATCHED: Duration = Duration::from_secs(5);
-/// How long it may take until produce is taken again: what a disk of this size holds is uploaded in a fraction of it.
+/// Timeout for produce to be accepted again. A disk of this size is uploaded in a fraction of it.
 const RECOVERY: Duration = Duration::from_secs(60);
-/// The shortest grace that can be set, and one look for what nothing names.
+/// The minimum `tier.gc_grace`, plus one garbage collection interval.
 const GRACE_AND_SWEEP: Duration = Duration::from_secs(60 + 60);
 
 #[tokio::test(flavor = "multi_thread")]
@@ -52,7 +52,7 @@ async fn a_disk_that_fills_while_the_store_is_away_has_room_again_when_it_is_bac
         assert_eq!(status.tier_end_offset, tiered_end, "{status:?}");
         assert!(
             Some(status.local_start_offset) <= tiered_end,
-            "what is in no tier is gone: {status:?}"
+            "records that are not in the tier were deleted: {status:?}"
         );
     };
     let watched = Instant::now();
@@ -67,9 +67,10 @@ async fn a_disk_that_fills_while_the_store_is_away_has_room_again_when_it_is_bac
         finding.reason, finding.message, finding.remedy
     );
     let says = |words: &str| assert!(finding.remedy.contains(words), "{words}: {finding:?}");
-    says("wait for the tier");
+    says("await upload to the tier");
     says("TIER_UNAVAILABLE");
-    // Neither does a broker that is killed drop anything when it comes back, with what room its journals took.
+    // A killed broker drops nothing on restart either, although its journals have released some
+    // space.
     stage.broker.kill();
     stage.broker.restart();
     producing.fill().await;
@@ -103,14 +104,15 @@ async fn a_tier_on_the_disk_itself_takes_the_copies_at_once_and_counts_as_what_f
     let created = admin.create_topic("t", 1, TopicConfig::default(), false);
     created.await.unwrap();
     let mut producing = Producing::new(&client);
-    // In portions: whoever appends faster than segments are copied fills the disk with the log alone.
+    // Append in portions: appending faster than segments are copied would fill the disk with the
+    // log alone.
     for _ in 0..5 {
         for _ in 0..16 {
             producing.append().await.unwrap();
         }
         let status = stage.settled("t").await.remove(0);
         assert_eq!(Some(status.local_start_offset), status.tier_end_offset);
-        // Only the active one.
+        // Only the active segment remains.
         stage.await_local_segments(1).await;
     }
 
@@ -122,8 +124,9 @@ async fn a_tier_on_the_disk_itself_takes_the_copies_at_once_and_counts_as_what_f
         in_tier / MIB,
         in_log / MIB
     );
-    // Of 64 MiB 8 are to stay free, and the reserve and the journals have theirs: neither alone has filled the disk. What
-    // was sealed when there was no room for a copy any more is in the log, and nothing but what was begun is in both.
+    // Of the 64 MiB, 8 must stay free, and the reserve and journals take their part. Neither the
+    // tier nor the log alone has filled the disk. Segments sealed after there was no space for a
+    // copy are in the log, and only uploads in progress are in both.
     let both = in_tier + in_log;
     let acked = (producing.history.acked_count() * BATCH_BYTES) as u64;
     assert!(16 * MIB < in_tier, "{in_tier} bytes in the tier");
@@ -176,15 +179,15 @@ async fn a_broker_whose_tier_is_on_its_disk_starts_without_a_free_byte_there() {
     stage.settled("t").await;
 }
 
-/// Bytes of all files below a folder of the data directory.
+/// Total size of the files below a subdirectory of the data directory.
 fn bytes(stage: &Stage, folder: &str) -> u64 {
     let files = files(&stage.broker.data_dir().join(folder)).into_iter();
-    // One that goes meanwhile takes no room.
+    // A file that is deleted meanwhile takes no space.
     let lengths = files.filter_map(|path| path.metadata().ok());
     lengths.map(|metadata| metadata.len()).sum()
 }
 
-/// Appends to partition 0 of topic `t`, and keeps what was promised.
+/// Appends to partition 0 of topic `t`, and records the acknowledgements.
 struct Producing {
     client: Client,
     history: History,
@@ -200,7 +203,7 @@ impl Producing {
         }
     }
 
-    /// Appends a batch that no other is like; the reason if it is refused.
+    /// Appends a unique batch. Returns the error reason if it is rejected.
     async fn append(&mut self) -> Result<(), String> {
         let mut value = vec![7; BATCH_BYTES];
         value[..8].copy_from_slice(&self.next.to_be_bytes());
@@ -217,7 +220,7 @@ impl Producing {
         Ok(())
     }
 
-    /// Appends until the disk is full; how many batches that took.
+    /// Appends until the disk is full, and returns the number of batches.
     async fn fill(&mut self) -> u32 {
         for batches in 0..1_000 {
             match self.append().await {
@@ -229,7 +232,7 @@ impl Producing {
         panic!("1000 batches did not fill the disk");
     }
 
-    /// Appends until the disk is full and stays so; how many batches that took.
+    /// Appends until the disk stays full, and returns the number of batches.
     async fn fill_up(&mut self) -> u32 {
         let mut batches = 0;
         let mut full = Instant::now();
@@ -244,7 +247,7 @@ impl Producing {
         batches
     }
 
-    /// Waits until a batch is taken again.
+    /// Waits until a batch is accepted again.
     async fn recovers(&mut self, patience: Duration) {
         Wait::up_to(patience)
             .every_ms(100)

@@ -1,4 +1,4 @@
-//! A broker that is killed while it uploads loses nothing and believes nothing that is not so.
+//! A broker that is killed during uploads loses nothing, and its tier state stays consistent.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ async fn a_broker_killed_while_it_uploads_loses_nothing() {
     for number in 0..KILLS {
         tokio::time::sleep(Duration::from_millis(rng.random_range(100..1_500))).await;
         stage.broker.kill();
-        // Now and then the store goes with it.
+        // Sometimes the store is killed too.
         if number % 5 == 4 {
             server.kill();
             server.restart();
@@ -48,7 +48,7 @@ async fn a_broker_killed_while_it_uploads_loses_nothing() {
     assert_eq!(
         history.unknown_count(),
         0,
-        "a restart is no reason to give up"
+        "a restart must not leave outcomes unknown"
     );
     let verified = stage.verify();
     let named: i64 = status

@@ -1,7 +1,7 @@
-//! Sealed segments go to object storage and come back: real brokers, and a real S3 server.
+//! Tiered storage with real brokers and a real S3 server.
 //!
 //! Tests that need all flights of 2013 read the file that `HEADWATER_FLIGHTS` names.
-#![allow(clippy::print_stderr, reason = "what was measured is for who runs it")]
+#![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod clouds;
 mod contract;

@@ -1,4 +1,4 @@
-//! A store that is away for minutes costs nothing but the time until it has everything.
+//! A store outage of minutes only delays uploads.
 
 use std::time::{Duration, Instant};
 
@@ -11,18 +11,20 @@ use tokio::task::JoinHandle;
 use crate::stage::{Credentials, SMALLEST, Stage, together};
 
 const PARTITIONS: u32 = 3;
-/// How long the store is away: so long that all that waits for it waits many times, health speaks of it, and what a
-/// reader at the end is sent was never in the tier.
+/// Duration of the outage: long enough for many retries and a health finding, and for a tailing
+/// consumer to receive records that were never in the tier.
 const AWAY: Duration = Duration::from_secs(60);
 const AWAY_EXHAUSTIVE: Duration = Duration::from_secs(180);
 const WINDOW: Duration = Duration::from_secs(5);
-/// What of the rate before must be left. The load is paced, far below what a broker takes, so that nothing is to be seen
-/// of an outage that holds up no producer; other tests share the machine, now these and then those, and may take half.
+/// Minimum fraction of the earlier produce rate during the outage. The load is paced far below the
+/// broker's capacity, so the outage should not show. Other tests share the machine and may cost
+/// half the rate.
 const RATE_SHARE_MIN: f64 = 0.5;
-/// The longest that a reader at the end may hear nothing, with records coming all the time: as little as the other tests
-/// allow, and far below the time limit of a request to the store.
+/// Maximum gap for a tailing consumer under continuous load. It is as low as concurrent tests
+/// allow, and far below the timeout of a store request.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
-/// Copies stay for a moment, so that a reader at the end who is late when the store goes does not have to wait for it.
+/// Local copies are kept briefly, so that a tailing consumer that lags when the store fails does
+/// not depend on it.
 const LOCAL_RETENTION_MS: i64 = 5_000;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -96,7 +98,7 @@ async fn a_store_that_is_away_stops_no_producer_and_gets_everything_later() {
     );
     stage.finding("TIER_UNAVAILABLE", false).await;
     let (followed, silence) = tail.take(history.acked_count()).await;
-    eprintln!("the reader at the end heard nothing for {silence:.1?} at most");
+    eprintln!("the tailing consumer's longest gap was {silence:.1?}");
     assert!(silence < SILENCE_MAX, "silence of {silence:?}");
     assert_eq!(history.unknown_count(), 0);
     for read in [followed, read_all(&client, "t").await] {
@@ -111,7 +113,7 @@ async fn a_store_that_is_away_stops_no_producer_and_gets_everything_later() {
     stage.verify();
 }
 
-/// Records that are stored.
+/// The number of stored records.
 async fn stored(stage: &Stage) -> f64 {
     let status = stage.status("t").await;
     let stored: i64 = status
@@ -121,14 +123,14 @@ async fn stored(stage: &Stage) -> f64 {
     stored as f64
 }
 
-/// A reader at the end.
+/// A tailing consumer.
 struct Tail {
     reading: JoinHandle<()>,
     read: mpsc::UnboundedReceiver<(Instant, Vec<ConsumerRecord>)>,
 }
 
 impl Tail {
-    /// Begins with the topic's first record.
+    /// Starts at the topic's first record.
     async fn start(client: &Client) -> Tail {
         let consumer = client.consumer().topic("t", Position::Earliest);
         let mut consumer = consumer.build().await.unwrap();
@@ -143,7 +145,7 @@ impl Tail {
         Tail { reading, read }
     }
 
-    /// So many records, and the longest time between two of them.
+    /// Returns `count` records, and the longest gap between two of them.
     async fn take(mut self, count: usize) -> (Vec<ConsumerRecord>, Duration) {
         let mut all = Vec::new();
         let mut silence = Duration::ZERO;

@@ -1,4 +1,5 @@
-//! A broker is lost with its disk, and another is made of the bucket, as people would do it.
+//! A broker is lost with its disk, and a new one is restored from the bucket, as an operator would
+//! do it.
 
 use headwater_e2e::{Versitygw, headwater};
 
@@ -6,7 +7,7 @@ use crate::flights::many;
 use crate::stage::{Credentials, Stage, together};
 
 const MIB: u64 = 1 << 20;
-/// Where nobody listens: a restore asks no broker.
+/// An endpoint without a listener: a restore contacts no broker.
 const NOWHERE: &str = "127.0.0.1:1";
 
 #[tokio::test(flavor = "multi_thread")]
@@ -64,7 +65,7 @@ async fn the_flights_of_a_lost_broker_come_back_from_its_bucket() {
     let now = restored.run(&["topic", "describe", "flights", "-o", "json"]);
     assert_eq!(config(&now), config(&described));
 
-    // It goes on where the old one was, into the same bucket.
+    // The new broker continues where the old one ended, in the same bucket.
     restored.run(&["produce", "flights", "--file", file.to_str().unwrap()]);
     restored.settled("flights").await;
     let found = restored.run(&["consume", "flights", "-o", "ndjson"]);

@@ -1,4 +1,4 @@
-//! A broker with a tier, and what is said and seen of it.
+//! A broker with a tier, and helpers to drive and inspect it.
 
 use std::path::{Path, PathBuf};
 
@@ -7,40 +7,40 @@ use headwater_e2e::{Account, Broker, BrokerOptions, SmallDisk, headwater};
 use headwater_wait::{Wait, observe};
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-/// How long uploads may take to catch up.
+/// Timeout for uploads to catch up.
 const WAIT: Wait = Wait::seconds(120);
 
-/// The smallest that a segment may be.
+/// The minimum segment size.
 pub(crate) const SMALLEST: u64 = 64 << 10;
 
-/// The largest batch that a segment need not be smaller than.
+/// Upper bound of `message_bytes_max`, which must not exceed the segment size.
 const MESSAGE_BYTES: u64 = 1 << 20;
 
-/// What is measured runs alone, everything else together.
+/// Measurements run exclusively; all other tests run concurrently.
 static STAGE: RwLock<()> = RwLock::const_new(());
 
-/// Waits until nothing is measured.
+/// Waits until no measurement is running.
 pub(crate) async fn together() -> RwLockReadGuard<'static, ()> {
     STAGE.read().await
 }
 
-/// Waits until nothing else runs.
+/// Waits until no other test is running.
 pub(crate) async fn alone() -> RwLockWriteGuard<'static, ()> {
     STAGE.write().await
 }
 
-/// Files with an account's credentials, as a Secret is mounted.
+/// A directory of credential files, like a mounted Secret.
 pub(crate) struct Credentials(tempfile::TempDir);
 
 impl Credentials {
-    /// Files that hold an account.
+    /// Writes the files of an S3 account.
     pub(crate) fn new(account: &Account) -> Credentials {
         let credentials = Credentials(tempfile::tempdir().unwrap());
         credentials.replace(account);
         credentials
     }
 
-    /// Files by name.
+    /// Writes the given files.
     pub(crate) fn of(files: &[(&str, &str)]) -> Credentials {
         let credentials = Credentials(tempfile::tempdir().unwrap());
         for (name, value) in files {
@@ -49,7 +49,7 @@ impl Credentials {
         credentials
     }
 
-    /// Puts another account into the files.
+    /// Overwrites the files with another account.
     pub(crate) fn replace(&self, account: &Account) {
         std::fs::write(self.path().join("access_key_id"), &account.access).unwrap();
         std::fs::write(self.path().join("secret_access_key"), &account.secret).unwrap();
@@ -60,7 +60,7 @@ impl Credentials {
     }
 }
 
-/// What a broker needs to know of a bucket.
+/// The broker settings for a bucket.
 pub(crate) fn bucket_settings(url: &str, credentials: &Credentials) -> [String; 2] {
     let folder = credentials.path().display();
     [
@@ -69,26 +69,26 @@ pub(crate) fn bucket_settings(url: &str, credentials: &Credentials) -> [String; 
     ]
 }
 
-/// A broker with a tier. It drops its own copies as soon as it may, unless something else is said.
+/// A broker with a tier. By default it deletes local copies as early as possible.
 pub(crate) struct Stage {
-    /// The broker.
     pub(crate) broker: Broker,
     segment_bytes: u64,
 }
 
 impl Stage {
-    /// A broker whose tier is a bucket of the server.
+    /// Starts a broker whose tier is the bucket at `url`.
     pub(crate) fn in_bucket(url: &str, credentials: &Credentials, segment_bytes: u64) -> Stage {
         Stage::start(segment_bytes, None, &bucket_settings(url, credentials), &[])
     }
 
-    /// The same of a broker that has to find its credentials itself, with these variables. It logs all there is to log.
+    /// Starts a broker that must find its credentials in these environment variables. It logs at
+    /// trace level.
     pub(crate) fn in_environment(url: &str, variables: &[(&str, &str)]) -> Stage {
         let settings = [format!("tier.url={url}"), "log.level=trace".to_owned()];
         Stage::start(SMALLEST, None, &settings, variables)
     }
 
-    /// Another broker on the same bucket, on a data directory that is there.
+    /// Starts a broker on an existing data directory and the same bucket.
     pub(crate) fn restored(
         data_dir: &Path,
         url: &str,
@@ -103,13 +103,13 @@ impl Stage {
         )
     }
 
-    /// A broker whose tier is a folder.
+    /// Starts a broker whose tier is a directory.
     pub(crate) fn on_folder(folder: &Path, segment_bytes: u64) -> Stage {
         let url = format!("tier.url=fs://{}", folder.display());
         Stage::start(segment_bytes, None, &[url], &[])
     }
 
-    /// A broker on a small disk, which keeps its own copies as long as there is room.
+    /// Starts a broker on a small disk, which keeps local copies while there is space.
     pub(crate) fn on_small_disk(disk: &SmallDisk, tier: &[String]) -> Stage {
         let mut settings = SmallDisk::settings();
         settings.push("topics.local_retention_time=forever".to_owned());
@@ -158,7 +158,7 @@ impl Stage {
         }
     }
 
-    /// What `headwater` said to programs, if it did as asked.
+    /// Runs the CLI, asserts success, and returns stdout.
     #[track_caller]
     pub(crate) fn run(&self, arguments: &[&str]) -> String {
         let (success, stdout, stderr) = self.try_run(arguments);
@@ -166,7 +166,7 @@ impl Stage {
         stdout
     }
 
-    /// Exit code and what was said to people, if it did not.
+    /// Runs the CLI, asserts failure, and returns the exit code and all output.
     #[track_caller]
     pub(crate) fn refused(&self, arguments: &[&str]) -> (i32, String) {
         let output = headwater(&self.broker.endpoint(), arguments);
@@ -185,19 +185,19 @@ impl Stage {
         )
     }
 
-    /// How far a topic is in the tier.
+    /// The tier status of a topic's partitions.
     pub(crate) async fn status(&self, topic: &str) -> Vec<PartitionTierStatus> {
         let admin = self.broker.client().await.admin();
         admin.tier_status(&[topic]).await.unwrap().partitions
     }
 
-    /// Waits until nothing of a topic but active segments is on the disk.
+    /// Waits until only the active segments of a topic remain on disk.
     pub(crate) async fn settled(&self, topic: &str) -> Vec<PartitionTierStatus> {
         self.until(topic, |partition| self.is_settled(partition))
             .await
     }
 
-    /// Waits until all of a topic but active segments is in the tier, wherever else it is.
+    /// Waits until all sealed segments of a topic are uploaded, whether or not local copies remain.
     pub(crate) async fn uploaded(&self, topic: &str) -> Vec<PartitionTierStatus> {
         self.until(topic, is_uploaded).await
     }
@@ -219,13 +219,13 @@ impl Stage {
             && partition.local_start_offset >= partition.tier_end_offset.unwrap_or_default()
     }
 
-    /// What is wrong, as the broker says it.
+    /// The broker's health findings.
     pub(crate) async fn findings(&self) -> Vec<Finding> {
         let admin = self.broker.client().await.admin();
         admin.health().await.unwrap().findings
     }
 
-    /// Waits until the broker says, or does not say any more, that something is wrong.
+    /// Waits until a finding is raised or, if `wanted` is false, cleared.
     pub(crate) async fn finding(&self, reason: &str, wanted: bool) -> Option<Finding> {
         let has_reason = |finding: &Finding| finding.reason == reason;
         let findings = WAIT
@@ -249,7 +249,7 @@ impl Stage {
             .sum()
     }
 
-    /// Everything that the broker says to anybody: log, metrics, health, and the status of its tier.
+    /// Everything the broker exposes: log, metrics, findings and tier status.
     pub(crate) async fn said(&self) -> String {
         let metrics = self.broker.http_get("/metrics").unwrap();
         let findings = self.findings().await;
@@ -257,7 +257,7 @@ impl Stage {
         format!("{}{metrics}{findings:#?}{status}", self.broker.log())
     }
 
-    /// Waits until the broker's disk has as many files of segments: they go one by one.
+    /// Waits until the disk holds `wanted` segment files. They are deleted one at a time.
     pub(crate) async fn await_local_segments(&self, wanted: usize) {
         WAIT.until(&format!("{wanted} local segments"), async || {
             observe(self.local_segments(), |count| *count == wanted)
@@ -273,7 +273,7 @@ impl Stage {
             .count()
     }
 
-    /// A check of everything in the tier says that all is well, in both ways.
+    /// Asserts that both the quick and the full `tier verify` pass.
     #[track_caller]
     pub(crate) fn verify(&self) -> String {
         let quick = self.run(&["tier", "verify", "--quick"]);
@@ -286,7 +286,7 @@ fn is_uploaded(partition: &PartitionTierStatus) -> bool {
     !partition.unreported && partition.backlog_segments == 0 && partition.uploading_segments == 0
 }
 
-/// All files below a folder.
+/// All files below a directory.
 pub(crate) fn files(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut folders = vec![folder.to_owned()];
@@ -302,7 +302,7 @@ pub(crate) fn files(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Objects that hold segments: everything of a partition but its pages and manifests.
+/// The segment objects: all objects of partitions except pages and manifests.
 pub(crate) fn segment_objects(bucket: &Path) -> Vec<PathBuf> {
     let mut objects = files(bucket);
     objects.retain(|path| {

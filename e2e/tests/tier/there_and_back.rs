@@ -1,4 +1,4 @@
-//! Flights go in by the command line, leave the broker's disk, and come back as they went in.
+//! Flights are produced with the CLI, leave the broker's disk, and are read back unchanged.
 
 use std::path::Path;
 use std::time::Instant;
@@ -31,7 +31,7 @@ async fn flights_of_four_partitions_come_back_from_s3_as_they_went_in() {
     there_and_back(stage, 4, &many(), &server.url("e2e")).await;
 }
 
-/// On a server of another make, which keeps objects in memory and enforces conditions on writes.
+/// A different S3 implementation, which keeps objects in memory and enforces conditional writes.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs HEADWATER_FLIGHTS"]
 async fn flights_come_back_from_a_server_in_memory_as_they_went_in() {
@@ -96,7 +96,7 @@ pub(crate) async fn there_and_back(mut stage: Stage, partitions: usize, text: &s
         start.elapsed(),
     );
 
-    // The disk has the active segments and nothing more.
+    // Only the active segments remain on disk.
     stage.await_local_segments(partitions).await;
     for partition in &status {
         assert_eq!(partition.log_start_offset, 0, "{partition:?}");
@@ -109,7 +109,7 @@ pub(crate) async fn there_and_back(mut stage: Stage, partitions: usize, text: &s
     says_so(&stage, partitions, url);
     same(&stage, partitions, &source);
 
-    // Nor is anything of it lost by a restart, nor uploaded again.
+    // A restart neither loses nor reuploads anything.
     let objects = stage.verify();
     assert!(stage.broker.stop().success());
     stage.broker.restart();
@@ -118,7 +118,7 @@ pub(crate) async fn there_and_back(mut stage: Stage, partitions: usize, text: &s
     since(&stage, &source);
 }
 
-/// What people see.
+/// Checks the output of `tier status`.
 fn says_so(stage: &Stage, partitions: usize, url: &str) {
     let shown = stage.run(&["tier", "status", "flights"]);
     let verified = stage.verify();
@@ -135,7 +135,7 @@ fn says_so(stage: &Stage, partitions: usize, url: &str) {
     }
 }
 
-/// All lines are there, in each partition in the source's order.
+/// Asserts that all lines are present, in source order within each partition.
 fn same(stage: &Stage, partitions: usize, source: &[&str]) {
     let mut all = Vec::new();
     for partition in 0..partitions {
@@ -165,7 +165,7 @@ fn same(stage: &Stage, partitions: usize, source: &[&str]) {
     );
 }
 
-/// A time that is in the tier is found there.
+/// Asserts that a timestamp lookup works in the tier.
 fn since(stage: &Stage, source: &[&str]) {
     let from_ms = timestamp_ms(source[source.len() / 2]);
     let from = format!("@{from_ms}");

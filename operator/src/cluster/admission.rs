@@ -1,4 +1,5 @@
-//! Checks a spec before any of it is applied: by itself, with a running broker, and with the API server.
+//! Validates a spec before any of it is applied: locally, against a running broker and against the
+//! API server.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use serde_json::Value;
@@ -10,7 +11,7 @@ use crate::apply;
 use crate::brokers::BrokerError;
 use crate::context::Context;
 
-/// The cluster to build, or the reason to reject its spec.
+/// Returns the validated cluster, or the reason to reject its spec.
 pub(super) async fn admit(
     context: &Context,
     cluster: &Cluster,
@@ -33,7 +34,7 @@ pub(super) async fn admit(
     Ok(valid)
 }
 
-/// Asks a broker whether it would start with a configuration that is new to it.
+/// Has a broker validate a configuration that is not applied yet.
 async fn check_configuration(
     context: &Context,
     cluster: &Cluster,
@@ -68,10 +69,10 @@ async fn check_configuration(
             Err(BrokerError::Unreachable(why)) => {
                 return Err(Verdict::Reconciling {
                     reason: Reason::BrokerNotReady,
-                    message: format!("waits for a broker to check the new configuration: {why}"),
+                    message: format!("waiting for a broker to check the new configuration: {why}"),
                 });
             }
-            // The broker is older than this request.
+            // The broker's version does not support this request.
             Err(_) => {}
         }
     }
@@ -85,7 +86,8 @@ async fn check_configuration(
     }
 }
 
-/// Without this, a child that the API server rejects would leave the earlier ones changed.
+/// Dry-runs all children. Otherwise a child that the API server rejects would leave the earlier
+/// ones changed.
 async fn dry_run(
     context: &Context,
     cluster: &Cluster,
@@ -93,7 +95,7 @@ async fn dry_run(
     found: &Found,
 ) -> Result<(), Error> {
     let mut set = build::stateful_set(cluster, valid, &cluster.spec.storage.size.0);
-    // Claim templates are immutable. A change of them replaces the StatefulSet.
+    // Claim templates are immutable. Changing them requires replacing the StatefulSet.
     let running = found
         .stateful_set
         .as_ref()

@@ -1,5 +1,6 @@
-//! What stays as it was applied: the bucket of the tier and the StorageClass of the volume. Pure. A Cluster is held
-//! against what there is, and not against what it asked for before: what was never applied can be corrected.
+//! Pure checks of the settings that are immutable once applied: the tier's bucket and the volume's
+//! StorageClass. The spec is compared with the actual state, not with the previous spec, so a value
+//! that was never applied can be corrected.
 
 use headwater_crds::Cluster;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -7,7 +8,7 @@ use kube::ResourceExt as _;
 
 use super::dereference::Found;
 
-/// What a Cluster asks for in the place of something that stays, and how to correct it.
+/// Describes a change to an immutable setting and how to correct it, if the spec has one.
 pub(super) fn contradiction(cluster: &Cluster, found: &Found) -> Option<String> {
     another_bucket(cluster, found).or_else(|| {
         found
@@ -21,12 +22,12 @@ fn another_bucket(cluster: &Cluster, found: &Found) -> Option<String> {
     let (wrong, remedy) = match &cluster.spec.tier {
         None => (
             "spec.tier is not set".to_owned(),
-            "set spec.tier again; to upload nothing more, set spec.topicDefaults.tiering to false",
+            "set spec.tier again; to stop uploads, set spec.topicDefaults.tiering to false",
         ),
         Some(tier) if tier.leads_to(bucket) => return None,
         Some(tier) => (
             format!("spec.tier names {}", headwater_crds::bucket_of(&tier.url())),
-            "set backend, bucket, prefix and account of spec.tier to that again",
+            "restore the previous backend, bucket, prefix and account in spec.tier",
         ),
     };
     Some(format!(
@@ -37,9 +38,9 @@ fn another_bucket(cluster: &Cluster, found: &Found) -> Option<String> {
 fn another_class(cluster: &Cluster, claim: &PersistentVolumeClaim) -> Option<String> {
     let asked = cluster.spec.storage.class_name.as_ref()?;
     let spec = claim.spec.as_ref()?;
-    // Without a volume there is nothing to keep.
+    // An unbound claim has no data to preserve.
     spec.volume_name.as_ref()?;
-    // Without a class it was bound by hand.
+    // A claim without a class was bound manually.
     let class = spec.storage_class_name.as_ref();
     let class = class.filter(|class| !class.is_empty())?;
     (asked != class).then(|| {

@@ -10,7 +10,8 @@ use super::{Error, build, claims, disk};
 use crate::apply::{self, Ensured};
 use crate::context::Context;
 
-/// Applies every child but the disruption budget. A verdict instead of the StatefulSet says what is in the way.
+/// Applies every child except the disruption budget. Returns the StatefulSet, or a `Verdict` that
+/// describes what blocks it.
 pub(super) async fn ensure_all(
     context: &Context,
     cluster: &Cluster,
@@ -25,7 +26,7 @@ pub(super) async fn ensure_all(
     }
     let replacing = Verdict::Reconciling {
         reason: Reason::ResizingClaim,
-        message: "the StatefulSet is replaced for the changed storage; the pods go on".to_owned(),
+        message: "replacing the StatefulSet to apply the storage change; the pods keep running".to_owned(),
     };
     if let Some(set) = &found.stateful_set
         && claims::is_another_template(set, claim_size, cluster.spec.storage.class_name.as_deref())
@@ -36,7 +37,7 @@ pub(super) async fn ensure_all(
             let orphan = DeleteParams::orphan().preconditions(apply::uid_of(set));
             api.delete(&valid.name, &orphan).await?;
         }
-        // They are made again as the resource asks now.
+        // Unbound claims are recreated from the new template.
         for claim in found.claims().filter(|claim| claims::is_vacant(claim)) {
             disk::discard(context, cluster, claim).await?;
         }
@@ -53,7 +54,7 @@ pub(super) async fn ensure_all(
     )
 }
 
-/// One child, or why it cannot be.
+/// Applies one child. The inner error describes why it cannot be applied.
 pub(super) async fn ensure(
     context: &Context,
     cluster: &Cluster,
@@ -65,13 +66,13 @@ pub(super) async fn ensure(
             Ensured::Taken { kind, name } => Err(Verdict::Stalled {
                 reason: Reason::NameTaken,
                 message: format!(
-                    "{kind} {name} exists and is not this operator's; remove it, or declare the Cluster \
-                 under another name"
+                    "{kind} {name} exists and is not managed by this operator; delete it, or \
+                     give the Cluster another name"
                 ),
             }),
             Ensured::Leaving { kind, name } => Err(Verdict::Reconciling {
                 reason: Reason::Applying,
-                message: format!("waits for {kind} {name} of the former Cluster to go"),
+                message: format!("waiting for {kind} {name} of the previous Cluster to be deleted"),
             }),
         },
     )

@@ -1,4 +1,4 @@
-//! How much the claim of a broker asks for. Pure.
+//! Pure decisions about the requested size of a broker's claim.
 
 use headwater_crds::Quantity;
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -8,40 +8,36 @@ use k8s_openapi::api::core::v1::{
 
 use crate::apply::is_same_amount;
 
-/// What to do about the size of a claim.
+/// The action to take on a claim's size.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// The volume is as asked, or there is none yet.
+    /// The volume has the desired size, or does not exist yet.
     Nothing,
-    /// Ask for another size in the claim.
+    /// Change the claim's requested size.
     Ask {
-        /// What it asks for now.
+        /// The current request.
         from: String,
-        /// What it shall ask for.
+        /// The new request.
         size: String,
-        /// What the volume has.
         capacity: String,
     },
-    /// The claim asks for it and the volume is not that large yet.
+    /// The claim requests the desired size, but the volume has not been expanded yet.
     Growing {
-        /// What the volume has.
         capacity: String,
     },
-    /// The same, and the storage driver has given up.
+    /// The claim requests the desired size, but the storage driver has failed to expand the volume.
     Infeasible {
-        /// What the volume has.
         capacity: String,
-        /// What the driver says.
+        /// The driver's error message.
         why: String,
     },
-    /// The claim was made larger than is asked now, and so was the volume.
+    /// Both the claim's request and the volume are larger than the desired size.
     Larger {
-        /// What the volume has.
         capacity: String,
     },
 }
 
-/// Compares a claim with the size that is asked for. `template` is the size that was asked for before.
+/// Compares a claim with the desired size. `template` is the previously desired size.
 pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, wanted: &str) -> Step {
     let requested = claim.spec.as_ref().and_then(requested).map(str::to_owned);
     let Some((requested, status)) = requested.zip(claim.status.as_ref()) else {
@@ -52,7 +48,7 @@ pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, wanted
     };
     let lacks = is_smaller(&capacity, wanted);
     let given_up = given_up(status);
-    // What somebody else has asked for in the claim is left to them, unless it is in the way.
+    // Leave a request that was set externally unchanged, unless it blocks the expansion.
     let is_ours = template.is_some_and(|size| is_same_amount(size, &requested));
     let is_void = is_smaller(wanted, &requested)
         && is_smaller(&capacity, &requested)
@@ -60,7 +56,8 @@ pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, wanted
     if is_void || lacks && is_smaller(&requested, wanted) {
         return Step::Ask {
             from: requested,
-            // Kubernetes takes a growth back that has not come about, but only to more than the volume has.
+            // Kubernetes allows lowering the request of an unfinished expansion, but only to a size
+            // above the current capacity.
             size: match lacks {
                 true => wanted.to_owned(),
                 false => one_byte_more(&capacity),
@@ -78,13 +75,13 @@ pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, wanted
     }
 }
 
-/// What the volume of a claim has.
+/// Returns the capacity of a claim's volume.
 pub(super) fn capacity(status: &PersistentVolumeClaimStatus) -> Option<String> {
     let capacity = status.capacity.as_ref()?.get("storage")?;
     Some(capacity.0.clone())
 }
 
-/// Why a storage driver tries no more to make a volume larger.
+/// Returns the error with which the storage driver abandoned an expansion, if any.
 fn given_up(status: &PersistentVolumeClaimStatus) -> Option<String> {
     let resizing = status.allocated_resource_statuses.as_ref()?;
     let resizing = resizing.get("storage")?;
@@ -98,7 +95,8 @@ fn given_up(status: &PersistentVolumeClaimStatus) -> Option<String> {
     Some(told.unwrap_or_else(|| resizing.clone()))
 }
 
-/// Whether a claim has no volume and would get an empty one: it can be made anew.
+/// Returns whether a claim is unbound and would get an empty volume, so that it can safely be
+/// recreated.
 pub(super) fn is_vacant(claim: &PersistentVolumeClaim) -> bool {
     claim.spec.as_ref().is_some_and(|spec| {
         spec.volume_name.is_none()
@@ -108,7 +106,7 @@ pub(super) fn is_vacant(claim: &PersistentVolumeClaim) -> bool {
     })
 }
 
-/// The size that a StatefulSet's template asks for.
+/// Returns the size requested by a StatefulSet's claim template.
 pub(super) fn template_size(set: &StatefulSet) -> Option<&str> {
     requested(template(set)?)
 }
@@ -119,8 +117,8 @@ fn requested(claim: &PersistentVolumeClaimSpec) -> Option<&str> {
     Some(&size.0)
 }
 
-/// Whether a StatefulSet's template has another size or class. A template cannot be changed: another
-/// one needs another StatefulSet, with the pod left as it is.
+/// Returns whether a StatefulSet's claim template has a different size or class. Templates are
+/// immutable, so a change requires replacing the StatefulSet while orphaning its pods.
 pub(super) fn is_another_template(set: &StatefulSet, size: &str, class: Option<&str>) -> bool {
     let Some(claim) = template(set) else {
         return false;
@@ -138,7 +136,7 @@ fn amount(quantity: &str) -> Option<f64> {
     Quantity(quantity.to_owned()).amount()
 }
 
-/// Whether one quantity is less than another. What cannot be read is not.
+/// Returns whether one quantity is less than another, or false if either cannot be parsed.
 fn is_smaller(quantity: &str, than: &str) -> bool {
     let amounts = amount(quantity).zip(amount(than));
     amounts.is_some_and(|(one, other)| one < other)

@@ -1,5 +1,5 @@
-//! Applies what the resource asks, in the order in which it is safe: disk, configuration, children,
-//! broken pods, identity, members, restarts. Decisions are made in the pure files beside it.
+//! Applies the spec in a safe order: disk, configuration, children, broken pods, identity, members,
+//! restarts. The decisions are made by the pure sibling modules.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -12,14 +12,15 @@ use super::{Error, admission, children, claims, disk, disruption, form, members,
 use crate::apply::{self, Whose};
 use crate::context::Context;
 
-/// Brings the children to what the resource asks, and says how far they are.
+/// Reconciles the children with the spec and reports the progress.
 pub(super) async fn converge(
     context: &Context,
     cluster: &Cluster,
     found: &Found,
 ) -> Result<Outcome, Error> {
     let applied = apply_spec(context, cluster, found).await;
-    // Node drains need a true budget even while the spec is paused, wrong or cannot be applied.
+    // Node drains need an accurate budget even while the spec is paused, invalid or cannot be
+    // applied.
     let reason = applied
         .as_ref()
         .map_or(Reason::Error, |outcome| outcome.restart_reason);
@@ -62,7 +63,7 @@ async fn keep_last_valid(
     let set = found.stateful_set.as_ref();
     let mut kept = cluster.clone();
     let Some(spec) = cluster.last_valid_spec() else {
-        // The status was lost, or an older operator wrote it. Every pod that exists is wanted.
+        // The status was lost, or an older operator wrote it. Keep every existing pod.
         kept.spec.replicas = set.and_then(|set| set.spec.as_ref()?.replicas).unwrap_or(1);
         return operate_unchanged(context, &kept, found, rejection).await;
     };
@@ -76,7 +77,7 @@ async fn keep_last_valid(
     Ok(outcome.despite(rejection))
 }
 
-/// Writes the children of a valid spec, and operates their brokers.
+/// Applies the children of a valid spec and manages their brokers.
 async fn enforce(
     context: &Context,
     cluster: &Cluster,
@@ -106,7 +107,7 @@ async fn enforce(
     })
 }
 
-/// Operates the brokers of the existing StatefulSet, while no child can be written.
+/// Manages the brokers of the existing StatefulSet while no child can be applied.
 async fn operate_unchanged(
     context: &Context,
     cluster: &Cluster,
@@ -124,7 +125,7 @@ async fn operate_unchanged(
     Ok(outcome.despite(blocked))
 }
 
-/// Makes one cluster of the pods, and keeps them up to date.
+/// Forms the pods into one cluster and keeps them up to date.
 async fn operate(
     context: &Context,
     cluster: &Cluster,
@@ -161,7 +162,7 @@ async fn operate(
     })
 }
 
-/// Says so if the pods that are not ready have taken the quorum with them.
+/// Replaces the result with `QuorumLost` if the unready pods have caused a loss of quorum.
 fn with_quorum(obstacle: Verdict, found: &Found) -> Verdict {
     if found.quorum.is_some() || found.serving.is_empty() || found.is_too_old() {
         return obstacle;
@@ -169,14 +170,16 @@ fn with_quorum(obstacle: Verdict, found: &Found) -> Verdict {
     Verdict::Reconciling {
         reason: Reason::QuorumLost,
         message: format!(
-            "the quorum has no leader until most voters are up with their own volumes; {}",
+            "the quorum has no leader until a majority of voters are up with their original \
+             volumes; {}",
             obstacle.message()
         ),
     }
 }
 
-/// Whether what was applied is what shall run while nothing is said: what the resource says counts
-/// only once it has served, so that taking a bad image out again is enough.
+/// Returns whether to record the applied image and version as the defaults for when the spec sets
+/// neither. An explicit value is recorded only once the cluster is ready with it, so removing a bad
+/// image from the spec rolls back.
 pub(super) fn pins(cluster: &Cluster, verdict: &Verdict) -> bool {
     let spec = &cluster.spec;
     let image = spec
@@ -189,10 +192,11 @@ pub(super) fn pins(cluster: &Cluster, verdict: &Verdict) -> bool {
 
 fn serves(found: &Found) -> Verdict {
     let brokers = match found.serving.len() {
-        1 => "1 broker serves".to_owned(),
-        2 => "2 brokers serve, which is no safer than 1: the quorum needs 3 to outlive a broker"
+        1 => "1 broker is serving".to_owned(),
+        2 => "2 brokers are serving, which is no safer than 1: the quorum needs 3 to tolerate a \
+             broker failure"
             .to_owned(),
-        count => format!("{count} brokers serve"),
+        count => format!("{count} brokers are serving"),
     };
     let broker = found.brokers().next();
     let id = broker

@@ -1,5 +1,6 @@
-//! The end of a Cluster. With policy `Retain` the resource has no finalizer, and Kubernetes removes
-//! what it owns; claims and Secret stay. With `Delete` they go too, after the pods.
+//! Deletion of a Cluster. With policy `Retain`, the resource has no finalizer, and Kubernetes
+//! garbage-collects its children while the claims and the Secret remain. With `Delete`, those are
+//! deleted too, after the pods.
 
 use headwater_crds::{CLUSTER_FINALIZER, Cluster, DeletionPolicy, Reason, Verdict};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -13,7 +14,7 @@ use crate::apply::Whose;
 use crate::context::Context;
 use crate::{apply, events};
 
-/// Lets the resource go, after its data if that is the policy.
+/// Deletes the data if the policy requires it, then removes the finalizer.
 pub(super) async fn delete(
     context: &Context,
     api: &Api<Cluster>,
@@ -26,7 +27,8 @@ pub(super) async fn delete(
     if !apply::has_finalizer(cluster, CLUSTER_FINALIZER) {
         return Ok(Action::await_change());
     }
-    // A namespace that is being deleted takes everything along, and the operator's rights there first.
+    // Deleting a namespace deletes everything in it, starting with the operator's permissions
+    // there.
     if cluster.spec.deletion_policy == DeletionPolicy::Delete
         && !context.is_terminating(&namespace).await
         && let Some(pod) = remove(context, cluster).await?
@@ -38,8 +40,8 @@ pub(super) async fn delete(
     Ok(Action::await_change())
 }
 
-/// Removes what a Cluster leaves behind otherwise, and nothing that is not its own. A pod that still
-/// runs is waited for: its name.
+/// Deletes the objects that would otherwise outlive the Cluster, and only its own. Returns the name
+/// of a pod that must stop first, if any.
 async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, Error> {
     let (name, namespace) = (cluster.name_any(), cluster.namespace().unwrap_or_default());
     let client = &context.client;
@@ -55,7 +57,7 @@ async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, 
     let slots: Vec<String> = build::pod_names(&name).collect();
     let mut running = pods.list(&of_cluster).await?.items;
     running.retain(|pod| build::is_of_cluster(pod, &name) && slots.contains(&pod.name_any()));
-    // Pods that were left behind as orphans are stopped by nobody else.
+    // No controller stops orphaned pods.
     let is_orphan =
         |pod: &&Pod| pod.owner_references().is_empty() && pod.metadata.deletion_timestamp.is_none();
     for pod in running.iter().filter(is_orphan) {
@@ -66,7 +68,7 @@ async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, 
         return Ok(Some(pod.name_any()));
     }
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), &namespace);
-    // A copy of a claim under another name is somebody's backup.
+    // A copy of a claim under another name is a user's backup.
     let is_ours = |claim: &PersistentVolumeClaim| {
         build::is_of_cluster(claim, &name)
             && slots
@@ -76,7 +78,7 @@ async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, 
     for claim in claims.list(&of_cluster).await?.into_iter().filter(is_ours) {
         let this_one = DeleteParams::default().preconditions(apply::uid_of(&claim));
         apply::or_gone(claims.delete(&claim.name_any(), &this_one).await)?;
-        let note = format!("claim {} and all records in it", claim.name_any());
+        let note = format!("deleted claim {} and all its records", claim.name_any());
         events::normal(context, cluster, "ClaimDeleted", note).await;
     }
     let secrets: Api<Secret> = Api::namespaced(client.clone(), &namespace);
@@ -91,7 +93,7 @@ async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, 
 async fn wait(api: &Api<Cluster>, cluster: &Cluster, pod: &str) -> Result<(), Error> {
     let verdict = Verdict::Reconciling {
         reason: Reason::Deleting,
-        message: format!("waits for pod {pod} to stop; its claim is deleted after it"),
+        message: format!("waiting for pod {pod} to stop before deleting its claim"),
     };
     let new = status::with_verdict(cluster, &verdict);
     apply::status(api, cluster, cluster.status.as_ref(), &new).await?;

@@ -1,4 +1,4 @@
-//! All the reading: what there is of the Cluster's children, disks and brokers. No judgement.
+//! Reads the observed state of a Cluster's children, disks and brokers. Makes no decisions.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,33 +20,33 @@ use crate::context::Context;
 
 /// Port of the broker's internal listener.
 pub(super) const INTERNAL_PORT: u16 = 7651;
-/// A broker on a dead node holds up the disruption budget for so long.
+/// Also bounds how long a broker on a dead node can delay the disruption budget update.
 const DESCRIBE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// What there is.
+/// The observed state of a Cluster.
 #[derive(Default)]
 pub(super) struct Found {
     pub(super) secret: Option<InternalSecret>,
-    /// Keys of the Secret with the tier's credentials that hold something; none: there is no such
-    /// Secret, or the resource names none.
+    /// Keys with non-empty values in the tier's credentials Secret. `None` if the Secret does not
+    /// exist or the spec names none.
     pub(super) tier_keys: Option<BTreeSet<String>>,
     pub(super) stateful_set: Option<StatefulSet>,
-    /// By ordinal: as many as the resource asks for, and further ones up to the last pod or claim.
+    /// One slot per ordinal, covering the desired replicas and every existing pod or claim.
     pub(super) slots: Vec<Slot>,
-    /// The brokers of this cluster that serve. The first one is asked for changes.
+    /// The serving brokers of this cluster. Change requests go to the first.
     pub(super) serving: Vec<BrokerEndpoint>,
-    /// The members as that broker knows them, if it knows a leader of the quorum.
+    /// The membership according to the first serving broker, if it knows a quorum leader.
     pub(super) quorum: Option<GetMembersResponse>,
-    /// What the brokers find wrong, if they serve.
+    /// The brokers' health findings, if they are serving.
     pub(super) findings: Option<Vec<Finding>>,
-    /// Set if most brokers share a node or a zone.
+    /// Set if a majority of the brokers share a node or a zone.
     pub(super) placement: Option<Finding>,
-    /// The bucket that sealed segments are in, or may be in.
+    /// The bucket that holds, or may hold, sealed segments.
     pub(super) bucket: Option<String>,
 }
 
 impl Found {
-    /// What the brokers that answer say of themselves.
+    /// Returns the self-descriptions of the brokers that responded.
     pub(super) fn brokers(&self) -> impl Iterator<Item = &GetBrokerResponse> {
         self.slots.iter().filter_map(|slot| slot.broker.as_ref())
     }
@@ -55,12 +55,12 @@ impl Found {
         self.slots.iter().filter_map(|slot| slot.claim.as_ref())
     }
 
-    /// The first so many slots, and the rest.
+    /// Splits the slots into the first `count` and the rest.
     pub(super) fn split(&self, count: i32) -> (&[Slot], &[Slot]) {
         self.slots.split_at(self.slots.len().min(count as usize))
     }
 
-    /// Whether a broker serves whose version cannot be operated as one of several.
+    /// Returns whether a serving broker's version is too old for a multi-broker cluster.
     pub(super) fn is_too_old(&self) -> bool {
         let mut serving = self
             .slots
@@ -70,8 +70,8 @@ impl Found {
             && serving.any(|broker| broker.feature_level_max < OPERATOR_LEVEL as i32)
     }
 
-    /// The image that stays unless the spec asks for another: what the status names, else, if the resource
-    /// was never judged because it was restored without its status, what runs.
+    /// Returns the image to keep unless the spec overrides it: the one in the status, or the
+    /// running one if the resource was never reconciled (it was restored without its status).
     pub(super) fn pinned_image(&self, status: Option<&ClusterStatus>) -> Option<String> {
         let judged = status.is_some_and(|status| status.observed_generation.is_some());
         let running = self.stateful_set.as_ref().filter(|_| !judged);
@@ -79,7 +79,8 @@ impl Found {
         named.or_else(|| running.and_then(build::image_of))
     }
 
-    /// Whether no disk is of the cluster that this one is known to be. No Topic may be carried out there.
+    /// Returns whether all responding brokers have disks of a different cluster. No Topic may be
+    /// reconciled against them.
     pub(super) fn is_another_cluster(&self) -> bool {
         self.brokers().next().is_some() && self.brokers().all(|broker| self.is_foreign(broker))
     }
@@ -91,17 +92,17 @@ impl Found {
     }
 }
 
-/// The Secret `<cluster>-internal`: which cluster this is, and what its brokers and its operator
-/// show each other.
+/// The Secret `<cluster>-internal`: the cluster's identity, and the shared secret with which its
+/// brokers and operator authenticate.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct InternalSecret {
     /// 64 hexadecimal digits.
     pub(super) secret: String,
-    /// UUID of the cluster, once it was chosen.
+    /// UUID of the cluster, once it has been chosen.
     pub(super) cluster_id: Option<String>,
-    /// The version of the object that was read.
+    /// The `resourceVersion` of the Secret when it was read.
     pub(super) version: Option<String>,
-    /// Whether the cluster was formed: from then on an empty disk is a lost one.
+    /// Whether the cluster has been formed. From then on, an empty disk means data loss.
     pub(super) formed: bool,
 }
 
@@ -120,13 +121,13 @@ impl InternalSecret {
         }
     }
 
-    /// Whether brokers would take it.
+    /// Returns whether the secret has the format that brokers require.
     pub(super) fn is_usable(&self) -> bool {
         self.secret.len() == 64 && self.secret.bytes().all(|digit| digit.is_ascii_hexdigit())
     }
 }
 
-/// Reads it from the API server and the brokers.
+/// Reads the observed state from the API server and the brokers.
 pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::Result<Found> {
     let namespace = cluster.namespace().unwrap_or_default();
     let name = cluster.name_any();
@@ -174,7 +175,7 @@ pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::R
     Ok(found)
 }
 
-/// Sorts pods and claims by their ordinals.
+/// Groups pods and claims into slots by ordinal.
 fn slots(
     cluster: &Cluster,
     mut pods: Vec<Pod>,
@@ -197,14 +198,14 @@ fn slots(
     let last = slots
         .iter()
         .rposition(|slot| slot.pod.is_some() || slot.claim.is_some());
-    // Either spec may turn out to be the one in force.
+    // Either spec may end up in effect.
     let last_valid = cluster.last_valid_spec().map_or(0, |spec| spec.replicas);
     let replicas = cluster.spec.replicas.max(last_valid);
     slots.truncate(last.map_or(0, |last| last + 1).max(replicas as usize));
     slots
 }
 
-/// Asks for the broker and the node of a slot.
+/// Fills in the node and broker state of a slot.
 async fn look_into(
     context: &Context,
     is_alone: bool,
@@ -224,13 +225,13 @@ async fn look_into(
         tokio::time::timeout(DESCRIBE_TIMEOUT, context.brokers.describe(&endpoint)).await;
     let slow = |_| {
         Err(BrokerError::Unreachable(format!(
-            "no answer within {DESCRIBE_TIMEOUT:?}"
+            "no response within {DESCRIBE_TIMEOUT:?}"
         )))
     };
     match described.unwrap_or_else(slow) {
         Ok(broker) if broker.node_name == slot.name => slot.broker = Some(broker),
         Ok(other) => {
-            let why = format!("pod {} has its address now", other.node_name);
+            let why = format!("its address now belongs to pod {}", other.node_name);
             slot.silence = Some(BrokerError::Unreachable(why));
         }
         Err(error) => slot.silence = Some(error),
@@ -261,7 +262,7 @@ async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
         Err(kube::Error::Api(refusal)) if refusal.code == 403 => {
             tracing::warn!(
                 node = name,
-                "brokers get no rack: the operator needs the right to get nodes"
+                "cannot assign racks to brokers: the operator needs permission to get nodes"
             );
             Ok(Node::Unknown)
         }
@@ -276,7 +277,8 @@ async fn stranded(context: &Context, slot: &Slot) -> Option<Stranded> {
     Some(volume::classify(context, volume, slot.known.node.as_ref()?).await)
 }
 
-/// Finds the brokers that serve, and the first of them that is in touch with the quorum.
+/// Finds the serving brokers, and moves the first one with a current view of the quorum to the
+/// front.
 async fn ask_quorum(context: &Context, found: &mut Found) {
     let serves = |slot: &&Slot| {
         slot.broker_if(BrokerState::Serving)
@@ -288,7 +290,8 @@ async fn ask_quorum(context: &Context, found: &mut Found) {
         .iter()
         .filter_map(|slot| slot.endpoint.clone())
         .collect();
-    // A broker on an old backup leads a quorum of its own, and does not know the others.
+    // A broker restored from an old backup leads its own quorum and does not know the other
+    // brokers.
     let is_current = |quorum: &GetMembersResponse| {
         quorum.quorum_leader.is_some()
             && serving
@@ -304,7 +307,8 @@ async fn ask_quorum(context: &Context, found: &mut Found) {
     }
 }
 
-/// Whether a broker may have a tier: the resource asks for one, or did so until this change of it.
+/// Returns whether a broker may have a tier: the spec sets one, or may have done so before its
+/// latest change.
 fn may_have_tier(cluster: &Cluster) -> bool {
     let judged = cluster
         .status
@@ -313,8 +317,8 @@ fn may_have_tier(cluster: &Cluster) -> bool {
     cluster.spec.tier.is_some() || judged != cluster.metadata.generation
 }
 
-/// The Secret with the tier's credentials, if the resource names one. Fetched by its name; its
-/// values are for the broker alone.
+/// Gets the tier's credentials Secret by name, if the spec refers to one. Only the broker uses its
+/// values.
 async fn tier_secret(secrets: &Api<Secret>, cluster: &Cluster) -> kube::Result<Option<Secret>> {
     let tier = cluster.spec.tier.as_ref();
     match tier.and_then(|tier| tier.credentials_secret.as_ref()) {
@@ -336,7 +340,7 @@ fn named<K: kube::ResourceExt>(objects: &mut Vec<K>, name: &str) -> Option<K> {
     Some(objects.swap_remove(at))
 }
 
-/// Where a running pod's broker listens for the operator.
+/// Returns the address of a running pod's internal listener.
 fn address(pod: Option<&Pod>) -> Option<String> {
     let status = pod?.status.as_ref()?;
     let running = status.container_statuses.iter().flatten().any(|container| {

@@ -1,4 +1,5 @@
-//! The disks of the brokers. They come first, whatever else is wrong with the Cluster: a full disk is why people grow them.
+//! Resizes the brokers' disks. This runs first, regardless of other problems with the Cluster,
+//! because disks are usually expanded when they are full.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -12,17 +13,18 @@ use super::{Error, members};
 use crate::context::Context;
 use crate::{apply, events};
 
-/// How it stands with the size of the disk.
+/// The result of resizing the disks.
 pub(super) struct Disk {
-    /// What the StatefulSet's template shall ask for.
+    /// The size for the StatefulSet's claim template.
     pub(super) template: String,
-    /// What there is to say about it.
+    /// The condition to report, if any.
     verdict: Option<Verdict>,
 }
 
 impl Disk {
-    /// The verdict on the whole Cluster. A disk that cannot grow is for a person, whatever else there
-    /// is; one that grows keeps an otherwise finished Cluster from being called ready.
+    /// Combines this result with that of the rest of the Cluster. A disk that cannot be expanded
+    /// always stalls the Cluster. An expansion in progress keeps an otherwise ready Cluster from
+    /// being `Ready`.
     pub(super) fn judge(self, other: Verdict) -> Verdict {
         match (self.verdict, other) {
             (None, other) => other,
@@ -34,14 +36,14 @@ impl Disk {
             (Some(disk), Verdict::Ready { .. }) => disk,
             (Some(Verdict::Stalled { reason, message }), other) => Verdict::Stalled {
                 reason,
-                message: format!("{message}. Besides: {}", other.message()),
+                message: format!("{message}. Also: {}", other.message()),
             },
             (Some(_), other) => other,
         }
     }
 }
 
-/// Asks for the size of the resource in each claim. The claim that fares worst speaks for all.
+/// Requests the desired size in each claim and returns the worst outcome.
 pub(super) async fn resize(
     context: &Context,
     cluster: &Cluster,
@@ -58,7 +60,7 @@ pub(super) async fn resize(
         template: cluster.spec.storage.size.0.clone(),
         verdict: None,
     };
-    // A claim without a pod would never finish growing.
+    // A claim without a pod would never finish expanding.
     let (slots, _) = found.split(members::pods(cluster, found));
     for claim in slots.iter().filter_map(|slot| slot.claim.as_ref()) {
         let disk = resize_claim(context, cluster, claim, template).await?;
@@ -81,7 +83,7 @@ async fn resize_claim(
     };
     let growing = |capacity: &str| Verdict::Reconciling {
         reason: Reason::ResizingClaim,
-        message: format!("claim {name} has {capacity} and grows to {wanted}"),
+        message: format!("claim {name} is being expanded from {capacity} to {wanted}"),
     };
     let refused = |capacity: &str, why: &str| {
         let spec = claim.spec.as_ref();
@@ -90,8 +92,9 @@ async fn resize_claim(
         Verdict::Stalled {
             reason: Reason::ClaimNotResizable,
             message: format!(
-                "claim {name} has {capacity} and cannot grow to {wanted}: {why}; set spec.storage.size back to \
-                 {capacity}, or let StorageClass {class} grow volumes (allowVolumeExpansion)"
+                "claim {name} cannot be expanded from {capacity} to {wanted}: {why}; set \
+                 spec.storage.size back to {capacity}, or enable allowVolumeExpansion in \
+                 StorageClass {class}"
             ),
         }
     };
@@ -101,7 +104,7 @@ async fn resize_claim(
         Step::Infeasible { capacity, why } => return Ok(disk(Some(refused(&capacity, &why)))),
         Step::Larger { capacity } => {
             let message =
-                format!("claim {name} keeps its {capacity}, for volumes cannot be made smaller");
+                format!("claim {name} keeps its {capacity} because volumes cannot shrink");
             return Ok(disk(Some(Verdict::Ready { message })));
         }
         Step::Ask {
@@ -122,7 +125,7 @@ async fn resize_claim(
                 true => "ClaimGrown",
                 false => "GrowthTakenBack",
             };
-            let note = format!("claim {name} from {from} to {size}");
+            let note = format!("changed the storage request of claim {name} from {from} to {size}");
             events::normal(context, cluster, reason, note).await;
             Ok(disk(grows.then(|| growing(&capacity))))
         }
@@ -131,14 +134,15 @@ async fn resize_claim(
                 template: from,
                 verdict: Some(refused(&capacity, &refusal.message)),
             },
-            // The volume is large enough; its claim goes on asking for more.
+            // The volume is large enough. Its claim keeps the larger request.
             false => disk(None),
         }),
         Err(error) => Err(error.into()),
     }
 }
 
-/// Deletes a claim, unless it has changed since it was looked at: it may have got a volume. Whether it was deleted.
+/// Deletes a claim unless it has changed since it was read, since it may have been bound. Returns
+/// whether it was deleted.
 pub(super) async fn discard(
     context: &Context,
     cluster: &Cluster,

@@ -1,4 +1,5 @@
-//! Evictions: the operator's own under a token of the quorum, and those of others under the PodDisruptionBudget.
+//! Evictions. The operator's own require a restart token from the quorum, and all are limited by
+//! the PodDisruptionBudget.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use headwater_proto::internal::v1::change_members_request::Change;
@@ -35,16 +36,16 @@ pub(super) async fn evict(
         let at = found
             .serving
             .first()
-            .expect("a broker has named the members");
+            .expect("a serving broker returned the members");
         if let Err(error) = context
             .brokers
             .change_members(at, Change::TakeToken(broker))
             .await
         {
-            return restarting(format!("pod {pod} waits for its restart: {error}"));
+            return restarting(format!("pod {pod} is waiting to restart: {error}"));
         }
     }
-    // The budget counts for the operator too, unless the pod is not ready.
+    // The budget also applies to the operator, unless the pod is not ready.
     if found
         .slots
         .iter()
@@ -56,11 +57,11 @@ pub(super) async fn evict(
     let namespace = cluster.namespace().unwrap_or_default();
     match apply::evict(&context.client, &namespace, pod, uid).await {
         Ok(()) => {
-            let note = format!("pod {pod} is evicted and made again for {change}");
+            let note = format!("evicted pod {pod} to recreate it for {change}");
             events::normal(context, cluster, "BrokerRestarting", note.clone()).await;
             restarting(note)
         }
-        // Another pod by now: the next look tells.
+        // The pod has already been replaced. The next reconciliation will see the new one.
         Err(kube::Error::Api(refusal)) if matches!(refusal.code, 404 | 409) => {
             restarting(format!("pod {pod} is being replaced"))
         }
@@ -69,8 +70,9 @@ pub(super) async fn evict(
             Ok(Verdict::Reconciling {
                 reason: Reason::EvictionRefused,
                 message: format!(
-                    "pod {pod} must be made again for a change, and its eviction is refused: {}; the \
-                 operator tries again, and `kubectl get poddisruptionbudgets` shows who refuses",
+                    "pod {pod} must be recreated to apply a change, but its eviction was \
+                     rejected: {}; the operator will retry, and `kubectl get \
+                     poddisruptionbudgets` shows which budget blocks it",
                     refusal.message
                 ),
             })
@@ -79,8 +81,9 @@ pub(super) async fn evict(
     }
 }
 
-/// Ends a reconciliation that came to `reason`: returns a token that is not needed, and lets others evict what the quorum
-/// would allow. A verdict says why the budget cannot be written.
+/// Finishes a reconciliation that ended with `reason`: returns an unneeded token, and sets the
+/// budget to allow the evictions that the quorum would allow. Returns a `Verdict` if the budget
+/// cannot be written.
 pub(super) async fn guard(
     context: &Context,
     cluster: &Cluster,
@@ -91,7 +94,7 @@ pub(super) async fn guard(
     let Some(set) = set.filter(|set| apply::whose(*set, cluster) == Whose::Ours) else {
         return Ok(None);
     };
-    // The eviction is tried again, with the same token and the same budget.
+    // The eviction will be retried with the same token and budget.
     if reason == Reason::EvictionRefused {
         return Ok(None);
     }
@@ -112,7 +115,7 @@ pub(super) async fn guard(
         |slot: &Slot, quorum| slot.waits_for_room(quorum) || observe::obstacle(slot).is_none();
     let is_safe = quorum
         .is_some_and(|quorum| quorum.any_may_stop && slots.iter().all(|slot| serves(slot, quorum)));
-    // A single broker has nobody to wait for, and must not block the drain of its node for ever.
+    // A single broker has no peers to wait for, and must not block its node's drain forever.
     let allows_one = (is_safe || slots.len() == 1) && !slots.iter().any(Slot::is_claim_terminating);
     set_budget(context, cluster, found, allows_one).await
 }

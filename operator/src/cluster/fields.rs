@@ -1,10 +1,10 @@
-//! Brokers speak of their settings; people of Kubernetes look for the field that a setting is made from.
+//! Translates broker setting names in messages to the Cluster fields that they are derived from.
 
 use std::collections::BTreeMap;
 
 use headwater_crds::ConfigText;
 
-/// Settings that the operator makes, and the fields that it makes them from.
+/// Settings that the operator generates, and their source fields.
 const FIELDS: [(&str, &str); 12] = [
     ("memory.limit_bytes", "spec.resources.limits.memory"),
     ("tier.credentials_dir", "spec.tier.credentialsSecret"),
@@ -35,7 +35,8 @@ const FIELDS: [(&str, &str); 12] = [
 /// `spec.config`.
 pub(super) type Config = BTreeMap<String, ConfigText>;
 
-/// What a broker says, with fields in the place of settings. Those of `spec.config` keep their names.
+/// Replaces setting names in a broker's message with Cluster fields. Settings in `spec.config` keep
+/// their names.
 pub(super) fn of_settings(text: &str, config: &Config) -> String {
     let made = FIELDS
         .iter()

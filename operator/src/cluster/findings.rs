@@ -1,4 +1,4 @@
-//! What brokers find wrong, as the status of their Cluster shows it.
+//! The brokers' health findings as published in the Cluster's status.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,14 +15,14 @@ use crate::brokers::{BrokerEndpoint, BrokerError};
 use crate::context::{Context, Declared};
 use crate::directory::{ClusterKey, Whereabouts};
 
-/// How often brokers are asked. Kubernetes is not asked for that.
+/// Interval between polls of the brokers. Polling makes no API server requests.
 const ASK_INTERVAL: Duration = Duration::from_secs(15);
-/// Findings that a status shows.
+/// Maximum number of findings in a status.
 const SHOWN_MAX: usize = 16;
-/// Characters of each text: one may name every topic.
+/// Maximum length of each text, which could otherwise list every topic.
 const TEXT_CHARS_MAX: usize = 1_000;
 
-/// What a status shows of the findings of all these brokers.
+/// Collects the findings of all `brokers` for the status.
 pub(super) async fn of_all(
     context: &Context,
     brokers: &[BrokerEndpoint],
@@ -32,7 +32,7 @@ pub(super) async fn of_all(
     Ok(shown(answers.concat(), config))
 }
 
-/// What a status shows of a broker's findings: those that need somebody, the worst first.
+/// Selects the findings that need attention, most severe first.
 fn shown(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding> {
     let text = |text: &str| short(fields::of_settings(text, config));
     let needs_somebody = |finding: v1::Finding| {
@@ -51,7 +51,7 @@ fn shown(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding> {
     };
     let mut shown: Vec<_> = findings.into_iter().filter_map(needs_somebody).collect();
     shown.sort_by(|one, other| about(one).cmp(&about(other)));
-    // Every broker reports what is wrong with the whole cluster.
+    // Every broker reports the cluster-wide findings.
     shown.dedup_by(|one, other| about(one) == about(other));
     shown.truncate(SHOWN_MAX);
     shown
@@ -64,13 +64,14 @@ fn short(text: String) -> String {
     }
 }
 
-/// What tells one finding from another.
+/// Returns the key that identifies a finding.
 fn about(finding: &Finding) -> (Severity, &str, &str) {
     (finding.severity, &finding.reason, &finding.subject)
 }
 
-/// The findings of the next status: the old ones while the same things are wrong. Their messages tell
-/// seconds and bytes, and a status that followed them would be written again and again.
+/// Returns the findings for the next status, keeping the old ones while their keys are unchanged.
+/// Messages contain durations and byte counts, so tracking them would rewrite the status
+/// constantly.
 pub(super) fn next(old: &[Finding], now: Vec<Finding>) -> Vec<Finding> {
     match old.iter().map(about).eq(now.iter().map(about)) {
         true => old.to_vec(),
@@ -78,14 +79,15 @@ pub(super) fn next(old: &[Finding], now: Vec<Finding>) -> Vec<Finding> {
     }
 }
 
-/// The brokers' findings in a status.
+/// Returns the findings in a status that came from brokers.
 pub(super) fn of_brokers(status: &ClusterStatus) -> Vec<Finding> {
     let mut findings = status.findings.clone();
     findings.retain(|finding| !finding.is_about_placement());
     findings
 }
 
-/// Clusters of a namespace whose brokers find something else than their status says, or do not answer.
+/// Streams the Clusters in a namespace whose brokers are unreachable or report findings that differ
+/// from the status.
 pub(super) fn changes(
     context: Arc<Context>,
     namespace: String,
@@ -116,7 +118,7 @@ async fn changed(context: &Context, cluster: ClusterKey) -> Option<ObjectRef<Clu
             let old = of_brokers(status);
             next(&old, now) != old
         }
-        // Its pod may be well: nothing else tells that it cannot be reached.
+        // The pod may be healthy, so no other event reveals that the broker is unreachable.
         Err(BrokerError::Unreachable(_)) => {
             is_ready(&status.conditions, cluster.metadata.generation)
         }
@@ -193,7 +195,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_cluster_that_says_ready_is_looked_at_again_when_its_broker_does_not_answer() {
-        // Hangs up on whoever calls.
+        // Closes every connection immediately.
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         tokio::spawn(async move { while listener.accept().await.is_ok() {} });

@@ -1,4 +1,4 @@
-//! Carries out what `identity.rs` decides, and keeps the cluster's Secret.
+//! Executes the decisions of `identity.rs` and maintains the cluster's Secret.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use k8s_openapi::api::core::v1::Secret;
@@ -25,7 +25,7 @@ pub(super) async fn create_secret(
     let secret: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     let object = build::internal_secret(&valid.name, &valid.namespace, &secret);
     let api: Api<Secret> = Api::namespaced(context.client.clone(), &valid.namespace);
-    // Created, never applied: if one is there by now, it wins.
+    // Use create, not apply, so that a concurrently created Secret is not overwritten.
     let created = api.create(&PostParams::default(), &object).await?;
     Ok(InternalSecret {
         version: created.resource_version(),
@@ -34,7 +34,8 @@ pub(super) async fn create_secret(
     })
 }
 
-/// Brings Secret and disks to the same cluster. A verdict says that they are not, or not yet.
+/// Reconciles the cluster ID between the Secret and the disks. Returns a `Verdict` while they
+/// disagree.
 pub(super) async fn identified(
     context: &Context,
     cluster: &Cluster,
@@ -79,10 +80,10 @@ pub(super) async fn identified(
             let taken = json!({"clusterId": cluster_id, "formed": "true"});
             remember(context, cluster, version, taken).await?;
             if secret.cluster_id.as_ref() != Some(&cluster_id) {
-                let note = format!("cluster {cluster_id}, as the volume of claim {claim} says");
+                let note = format!("adopted cluster {cluster_id} from the volume of claim {claim}");
                 events::normal(context, cluster, "ClusterAdopted", note).await;
             }
-            forming(format!("cluster {cluster_id} is found on the disk"))
+            forming(format!("found cluster {cluster_id} on the disk"))
         }
         identity::Step::Form {
             cluster_id,
@@ -92,8 +93,8 @@ pub(super) async fn identified(
                 return Ok(Some(Verdict::Stalled {
                     reason: Reason::ClusterIdMismatch,
                     message: format!(
-                        "clusterId in the Secret {} is `{cluster_id}`, which is no UUID; remove the \
-                         key, and the operator chooses one",
+                        "clusterId in the Secret {} is `{cluster_id}`, which is not a UUID; \
+                         remove the key to let the operator generate one",
                         status::secret_name(cluster)
                     ),
                 }));
@@ -102,13 +103,13 @@ pub(super) async fn identified(
                 Ok(id) => {
                     let formed = json!({"formed": "true"});
                     remember(context, cluster, version, formed).await?;
-                    let note = format!("cluster {cluster_id} with broker {id} as its first voter");
+                    let note = format!("formed cluster {cluster_id} with broker {id} as its first voter");
                     events::normal(context, cluster, "ClusterFormed", note).await;
-                    forming(format!("cluster {cluster_id} is formed and opens"))
+                    forming(format!("cluster {cluster_id} is formed and starting"))
                 }
                 Err(error @ BrokerError::Refused { .. }) => Ok(Some(Verdict::Stalled {
                     reason: Reason::StorageLost,
-                    message: format!("the broker refuses to form cluster {cluster_id}: {error}"),
+                    message: format!("the broker rejected the request to form cluster {cluster_id}: {error}"),
                 })),
                 Err(error) => forming(format!(
                     "cluster {cluster_id} cannot be formed yet: {error}"
@@ -118,7 +119,7 @@ pub(super) async fn identified(
     }
 }
 
-/// Writes into the Secret, and gives its new version.
+/// Patches the Secret and returns its new `resourceVersion`.
 async fn remember(
     context: &Context,
     cluster: &Cluster,
@@ -127,7 +128,7 @@ async fn remember(
 ) -> Result<Option<String>, Error> {
     let namespace = cluster.namespace().unwrap_or_default();
     let api: Api<Secret> = Api::namespaced(context.client.clone(), &namespace);
-    // Refused if the Secret has changed since it was looked at.
+    // Fails with a conflict if the Secret has changed since it was read.
     let patch = Patch::Merge(json!({"metadata": {"resourceVersion": version}, "stringData": data}));
     let name = status::secret_name(cluster);
     let patched = api.patch(&name, &PatchParams::default(), &patch).await?;

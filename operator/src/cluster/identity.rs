@@ -1,15 +1,15 @@
-//! Which cluster this is: chosen once, kept in a Secret that nothing owns, and judged by what the
-//! disks say. Pure. Of several disks one is the witness.
+//! Pure decisions about the cluster ID. It is chosen once, stored in a Secret that has no owner,
+//! and checked against the disks. One disk, the witness, represents all of them.
 //!
-//! | Secret      | disk            | what follows                                         |
-//! |-------------|-----------------|------------------------------------------------------|
-//! | no cluster  | empty           | choose a UUID, store it, and only then form          |
-//! | not formed  | empty           | form the cluster that is stored                      |
-//! | not formed  | some cluster's  | it is that cluster: store its UUID, it is formed     |
-//! | formed      | the same one's  | nothing to do                                        |
-//! | formed      | empty           | the disk was lost: a person decides                  |
-//! | formed      | another one's   | the disk or the Secret is the wrong one              |
-//! | any         | data, no cluster| nothing that we know how to treat: a person decides  |
+//! | Secret      | Disk             | Action                                       |
+//! |-------------|------------------|----------------------------------------------|
+//! | no cluster  | empty            | generate a UUID, store it, then form         |
+//! | not formed  | empty            | form the stored cluster                      |
+//! | not formed  | any cluster      | adopt it: store its UUID and mark it formed  |
+//! | formed      | same cluster     | none                                         |
+//! | formed      | empty            | stall: the disk was lost                     |
+//! | formed      | other cluster    | stall: the disk or the Secret is wrong       |
+//! | any         | data, no cluster | stall: unknown data needs manual inspection  |
 
 use headwater_crds::{Reason, Verdict, internal_secret_name};
 use headwater_proto::internal::v1::GetBrokerResponse;
@@ -17,31 +17,30 @@ use headwater_proto::internal::v1::GetBrokerResponse;
 use super::dereference::InternalSecret;
 use super::slot::Slot;
 
-/// What to do about a cluster's identity.
+/// The action to take on a cluster's identity.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Step {
-    /// The disk belongs to the cluster of the Secret.
+    /// The disk belongs to the cluster in the Secret.
     Agreed,
-    /// Store a UUID of our own making, then look again.
+    /// Generate and store a UUID, then plan again.
     Choose,
-    /// Form the cluster of the Secret on the disk that was looked at.
+    /// Form the Secret's cluster on the inspected disk.
     Form {
-        /// UUID of the cluster.
         cluster_id: String,
         /// UUID of the data directory.
         storage_id: String,
     },
-    /// Store that the cluster of the disk is the one, formed.
+    /// Store the disk's cluster ID in the Secret and mark it as formed.
     Remember {
-        /// UUID of the cluster.
         cluster_id: String,
     },
-    /// Nothing that an operator may decide.
+    /// Manual intervention is required.
     Stop(Verdict),
 }
 
-/// The slot whose disk is compared with the Secret: one that contradicts it, else one that belongs to a cluster, else the
-/// first. Empty disks count only when every broker answers, because a silent one may have the data.
+/// Returns the slot whose disk is compared with the Secret: one that contradicts it, else one that
+/// belongs to a cluster, else the first. Empty disks count only if every broker responded, because
+/// an unreachable one may have the data.
 pub(super) fn witness<'a>(secret: &InternalSecret, slots: &'a [Slot]) -> Option<&'a Slot> {
     let first = |is: &dyn Fn(&GetBrokerResponse) -> bool| {
         slots
@@ -54,7 +53,7 @@ pub(super) fn witness<'a>(secret: &InternalSecret, slots: &'a [Slot]) -> Option<
         .or(slots.first().filter(|_| all_answer))
 }
 
-/// Compares what the Secret and the disk say.
+/// Compares the Secret with the disk.
 pub(super) fn plan(
     cluster: &str,
     claim: &str,
@@ -70,23 +69,24 @@ pub(super) fn plan(
             Reason::ClusterIdMismatch,
             format!(
                 "the volume of claim {claim} belongs to cluster {found}, but the Secret \
-                 {secret_name} says {known}; give the claim its own volume back, or, if this volume \
-                 is the right one, delete the Secret: the operator then takes what the volume says"
+                 {secret_name} specifies {known}; restore the claim's original volume, or, if \
+                 this volume is correct, delete the Secret so that the operator adopts the \
+                 volume's cluster"
             ),
         ),
         (_, _, None) if !broker.disk_empty => stop(
             Reason::StorageLost,
             format!(
-                "the volume of claim {claim} belongs to no cluster and is not empty; look at what is \
-                 in it, and give the claim an empty volume or the right one"
+                "the volume of claim {claim} belongs to no cluster and is not empty; inspect \
+                 its contents, and bind the claim to an empty volume or to the correct one"
             ),
         ),
         (known, true, None) => stop(
             Reason::StorageLost,
             format!(
-                "cluster {} was formed, and the volume of claim {claim} is empty now: its data \
-                 is not there. Give the claim its volume back, or delete the Secret {secret_name} to \
-                 begin anew with an empty cluster",
+                "cluster {} was formed, but the volume of claim {claim} is now empty and its \
+                 data is missing. Restore the claim's volume, or delete the Secret \
+                 {secret_name} to start over with an empty cluster",
                 known.as_deref().unwrap_or("of this name")
             ),
         ),

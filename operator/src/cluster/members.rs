@@ -1,5 +1,5 @@
-//! Which brokers join, leave or are replaced. Pure. Each step follows from the pods, the claims and the quorum alone, so an
-//! operator that stops anywhere is followed by one that goes on.
+//! Pure decisions about which brokers join, leave or are replaced. Each step depends only on the
+//! pods, the claims and the quorum, so a new operator can resume wherever the previous one stopped.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use headwater_proto::internal::v1::{BrokerState, GetMembersResponse, Member};
@@ -10,31 +10,34 @@ use super::slot::{Node, Slot};
 use super::volume::Stranded;
 use super::{build, claims};
 
-/// `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
+/// Default of `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
 const REPLACE_AFTER_SECONDS_DEFAULT: i64 = 900;
 
-/// Something to ask of the cluster.
+/// A membership operation to request from the cluster.
 pub(super) enum Step<'a> {
-    /// The empty broker of this slot joins.
+    /// Join the empty broker in this slot to the cluster.
     Join(&'a Slot),
-    /// A broker has lost its volume. It gives up its name, and later its replicas to the new broker.
+    /// Replace a broker that lost its volume. It releases its name, and its replicas later move to
+    /// the new broker.
     Replace {
         old: &'a Member,
         new: Option<&'a Member>,
     },
-    /// A broker's volume is lost with its node. It gives up its name, and its claim is deleted.
+    /// Abandon a broker whose volume was lost with its node. It releases its name, and its claim is
+    /// deleted.
     Abandon(&'a Slot, &'a Member),
-    /// These brokers leave.
+    /// Remove these brokers.
     ScaleIn(Vec<&'a Member>),
-    /// A leaving broker is wanted again.
+    /// Cancel the removal of a broker that is needed again.
     Keep(&'a Member),
     SetRack(&'a Member, &'a str),
-    /// Replicas are spread over the brokers of this digest.
+    /// Rebalance the replicas across the set of brokers with this digest.
     Rebalance(String),
     ElectPreferredLeaders,
 }
 
-/// How many pods the StatefulSet needs: no pod goes before the quorum says that its broker has left.
+/// Returns the number of pods that the StatefulSet needs. A pod is not removed until the quorum
+/// confirms that its broker has left.
 pub(super) fn pods(cluster: &Cluster, found: &Found) -> i32 {
     if found.is_too_old() {
         return 1;
@@ -46,7 +49,7 @@ pub(super) fn pods(cluster: &Cluster, found: &Found) -> i32 {
             slot.pod.is_some() && !slot.is_pod_terminating()
                 || slot.claim.is_some() && !slot.is_claim_terminating()
         }
-        // The Secret may be lost.
+        // The Secret may have been lost.
         None => slot.is_ready() || slot.known.broker_id.is_some(),
     };
     let last = found.slots.iter().rposition(is_needed);
@@ -54,13 +57,14 @@ pub(super) fn pods(cluster: &Cluster, found: &Found) -> i32 {
         .max(cluster.spec.replicas)
 }
 
-/// The slots whose claims are known to hold nothing that is needed: the broker has left, or none ever joined.
+/// Returns the slots whose claims can safely be deleted, because their broker has left or none ever
+/// joined.
 pub(super) fn spent<'a>(cluster: &Cluster, found: &'a Found) -> Vec<&'a Slot> {
     let Some(quorum) = &found.quorum else {
         return Vec::new();
     };
     let (staying, going) = found.split(pods(cluster, found));
-    // A volume that somebody has brought back may hold records that were given up for lost.
+    // A manually restored volume may hold records that were written off as lost.
     let has_left = |slot: &Slot| slot.known.joined && slot.is_retired(quorum);
     let is_empty = |slot: &Slot| {
         slot.broker_if(BrokerState::Unformed)
@@ -68,7 +72,7 @@ pub(super) fn spent<'a>(cluster: &Cluster, found: &'a Found) -> Vec<&'a Slot> {
             || slot.claim.as_ref().is_some_and(claims::is_vacant)
     };
     let going = going.iter().filter(|slot| has_left(slot) || is_empty(slot));
-    // These get an empty volume and join again.
+    // These slots get an empty volume and rejoin.
     let wanted = staying.iter().take(cluster.spec.replicas as usize);
     let wanted = wanted.filter(|slot| has_left(slot));
     going
@@ -77,7 +81,8 @@ pub(super) fn spent<'a>(cluster: &Cluster, found: &'a Found) -> Vec<&'a Slot> {
         .collect()
 }
 
-/// Says so if a slot has the volume of a former broker, which the operator does not delete.
+/// Reports a slot that has the volume of a former broker. The operator does not delete such a
+/// volume.
 pub(super) fn returned_volume(slots: &[Slot], found: &Found) -> Option<Verdict> {
     let quorum = found.quorum.as_ref()?;
     let slot = slots
@@ -86,13 +91,14 @@ pub(super) fn returned_volume(slots: &[Slot], found: &Found) -> Option<Verdict> 
     Some(Verdict::Stalled {
         reason: Reason::StorageLost,
         message: format!(
-            "the volume of claim {} belongs to a broker that has left the cluster; save what you need of it, then delete the claim",
+            "the volume of claim {} belongs to a broker that has left the cluster; back up any \
+             data you need, then delete the claim",
             build::claim_name(&slot.name)
         ),
     })
 }
 
-/// The steps that are due. They do not depend on each other.
+/// Returns the steps that are due. They are independent of each other.
 pub(super) fn plan<'a>(cluster: &Cluster, found: &'a Found, now: Timestamp) -> Vec<Step<'a>> {
     let Some(quorum) = &found.quorum else {
         return Vec::new();
@@ -111,7 +117,7 @@ pub(super) fn plan<'a>(cluster: &Cluster, found: &'a Found, now: Timestamp) -> V
     steps
 }
 
-/// The next step towards a full member in a slot.
+/// Returns the next step towards making a slot's broker a full member.
 fn fill<'a>(slot: &'a Slot, found: &Found, quorum: &'a GetMembersResponse) -> Option<Step<'a>> {
     let broker = slot
         .broker
@@ -146,7 +152,8 @@ fn fill<'a>(slot: &'a Slot, found: &Found, quorum: &'a GetMembersResponse) -> Op
     })
 }
 
-/// Gives up a volume that was lost with its node. Never while a second broker is down: the fault may be wider and pass.
+/// Abandons a volume that was lost with its node. Never does so while a second broker is down,
+/// because that suggests a wider, transient fault.
 fn abandon<'a>(
     cluster: &Cluster,
     slot: &'a Slot,
@@ -168,7 +175,8 @@ fn abandon<'a>(
     is_due.then_some(Step::Abandon(slot, member))
 }
 
-/// The members of pods beyond `spec.replicas`, whether these pods exist or not.
+/// Returns the members whose pod ordinals are beyond `spec.replicas`, whether or not those pods
+/// exist.
 fn surplus<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Vec<&'a Member> {
     let name = cluster.metadata.name.as_deref().unwrap_or_default();
     let names: Vec<String> = build::pod_names(name)
@@ -188,7 +196,7 @@ fn scale_in<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Option<Ste
     is_due.then_some(Step::ScaleIn(surplus))
 }
 
-/// Replicas are balanced once for each set of brokers, so that a partition that somebody has moved stays there.
+/// Rebalances only once per set of brokers, so that a manual reassignment is not undone.
 fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'static>> {
     let is_changing =
         quorum.partitions_syncing > 0 || quorum.members.iter().any(|member| member.leaving);
@@ -207,14 +215,15 @@ fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'stati
     (quorum.leaders_displaced > 0).then_some(Step::ElectPreferredLeaders)
 }
 
-/// What a cluster waits for whose pods are all ready; none: nothing.
+/// Returns what a cluster whose pods are all ready is still waiting for, if anything.
 pub(super) fn progress(cluster: &Cluster, found: &Found) -> Option<Verdict> {
     let waits = |reason, message| Some(Verdict::Reconciling { reason, message });
     if found.is_too_old() {
         return (cluster.spec.replicas > 1).then(|| Verdict::Stalled {
             reason: Reason::VersionTooOld,
             message: format!(
-                "the broker's version runs clusters of one broker only; set spec.version to {} or spec.replicas to 1",
+                "the broker version supports only single-broker clusters; set spec.version to \
+                 {} or spec.replicas to 1",
                 env!("CARGO_PKG_VERSION")
             ),
         });
@@ -246,7 +255,7 @@ pub(super) fn progress(cluster: &Cluster, found: &Found) -> Option<Verdict> {
     if let Some(member) = quorum.members.iter().find(|member| member.fenced) {
         return waits(
             Reason::BrokerNotReady,
-            format!("the quorum does not hear {}", named(member)),
+            format!("the quorum receives no heartbeats from {}", named(member)),
         );
     }
     if let Some(slot) = found
@@ -256,7 +265,7 @@ pub(super) fn progress(cluster: &Cluster, found: &Found) -> Option<Verdict> {
     {
         return waits(
             Reason::Scaling,
-            format!("pod {} is no member and is being removed", slot.name),
+            format!("pod {} is not a member and is being removed", slot.name),
         );
     }
     waits(Reason::Replicating, partitions).filter(|_| syncing + unavailable > 0)

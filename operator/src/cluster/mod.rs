@@ -1,4 +1,4 @@
-//! The loop of Clusters: dereference, validate, build, apply, status.
+//! The Cluster controller: dereference, validate, build, apply, update the status.
 
 mod admission;
 mod applied;
@@ -51,31 +51,30 @@ use crate::context::Context;
 use crate::follow::Clusters;
 use crate::{RECONCILE_TIMEOUT, apply, events, until};
 
-/// Clusters that are looked at together.
+/// Maximum number of Clusters reconciled concurrently.
 const CONCURRENCY: u16 = 4;
-/// How soon to look again at what comes by itself and is not seen in any object, such as a broker
-/// that opens its log.
+/// Requeue delay for progress that produces no watch event, such as a broker opening its log.
 const SOON: Duration = Duration::from_secs(2);
-/// How soon to try again after an error.
+/// Requeue delay after an error.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// How soon to look again at what a person has to mend outside of the objects that are watched.
+/// Requeue delay for problems that need a manual fix outside the watched objects.
 const LATER: Duration = Duration::from_secs(30);
 
-/// Why a reconciliation ended early.
+/// An error that ends a reconciliation early.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Error {
-    /// The API server refused or did not answer.
-    #[error("the API server: {0}")]
+    /// The API server rejected a request or did not respond.
+    #[error("API server request failed: {0}")]
     Kubernetes(#[from] kube::Error),
-    /// Something did not answer.
-    #[error("not done within {} s", RECONCILE_TIMEOUT.as_secs())]
+    /// The reconciliation exceeded its timeout.
+    #[error("reconciliation timed out after {} s", RECONCILE_TIMEOUT.as_secs())]
     Slow,
-    /// Our own resource cannot be written as JSON.
-    #[error("a resource cannot be written: {0}")]
+    /// A resource could not be serialized to JSON.
+    #[error("cannot serialize a resource: {0}")]
     Json(#[from] serde_json::Error),
 }
 
-/// Runs in one namespace until stopped.
+/// Runs the controller for one namespace until stopped.
 pub(crate) async fn run(context: Arc<Context>, clusters: Clusters, stopped: watch::Receiver<bool>) {
     let client = &context.client;
     let namespace = &*clusters.namespace;
@@ -105,7 +104,7 @@ pub(crate) async fn run(context: Arc<Context>, clusters: Clusters, stopped: watc
         .await;
 }
 
-/// The children of one namespace.
+/// Creates the APIs for child resources in one namespace.
 struct Children<'a> {
     client: &'a kube::Client,
     namespace: &'a str,
@@ -121,14 +120,14 @@ impl Children<'_> {
     }
 }
 
-/// The Cluster that an object belongs to by its labels.
+/// Maps an object to its Cluster by its instance label.
 fn of_instance<K: kube::ResourceExt>(object: &K) -> Option<ObjectRef<Cluster>> {
     let name = object.labels().get(build::INSTANCE_LABEL)?;
     Some(ObjectRef::new(name).within(&object.namespace()?))
 }
 
 fn retry(cluster: Arc<Cluster>, error: &Error, _: Arc<Context>) -> Action {
-    tracing::warn!(cluster = cluster.name_any(), %error, "will try again");
+    tracing::warn!(cluster = cluster.name_any(), %error, "reconciliation failed; retrying");
     Action::requeue(RETRY_AFTER)
 }
 
@@ -141,7 +140,7 @@ async fn reconcile(cluster: Arc<Cluster>, context: Arc<Context>) -> Result<Actio
         let api = Api::namespaced(context.client.clone(), &namespace);
         let new = status::with_verdict(&cluster, &Verdict::error(error));
         let told = apply::status(&api, &*cluster, cluster.status.as_ref(), &new);
-        // If not even that can be said, the log has it.
+        // If the status update fails too, the error is still logged.
         drop(tokio::time::timeout(RETRY_AFTER, told).await);
     }
     context
@@ -153,7 +152,7 @@ async fn reconcile(cluster: Arc<Cluster>, context: Arc<Context>) -> Result<Actio
 async fn reconcile_once(seen: &Cluster, context: &Context) -> Result<Action, Error> {
     let namespace = seen.namespace().unwrap_or_default();
     let api: Api<Cluster> = Api::namespaced(context.client.clone(), &namespace);
-    // Brokers are removed for the spec as it is now, not as a watch has shown it last.
+    // Decide broker removals on the latest spec, not on the watch cache.
     let Some(cluster) = &apply::present(&api, seen).await? else {
         return Ok(Action::await_change());
     };
@@ -198,11 +197,12 @@ async fn reconcile_once(seen: &Cluster, context: &Context) -> Result<Action, Err
     Ok(delay.map_or_else(Action::await_change, Action::requeue))
 }
 
-/// When to look again. What pods, claims and other children say comes as an event; what a broker
-/// says does not.
+/// Returns the requeue delay. Changes to pods, claims and other children trigger a reconciliation,
+/// but changes in a broker's state do not.
 fn look_again(verdict: &Verdict, found: &Found) -> Option<Duration> {
     let serving = !found.serving.is_empty();
-    // The topic of the groups catches up without an event, and the budget has to open after it.
+    // The groups topic catches up without an event, and the disruption budget must be relaxed
+    // afterwards.
     let is_budget_closed = found
         .quorum
         .as_ref()
@@ -219,7 +219,7 @@ fn look_again(verdict: &Verdict, found: &Found) -> Option<Duration> {
             ..
         }
         | Verdict::Stalled { .. } => Some(LATER),
-        // Nothing tells of a Secret: they are not watched.
+        // Secrets are not watched, so their changes trigger no event.
         Verdict::Reconciling {
             reason: Reason::TierCredentialsMissing,
             ..

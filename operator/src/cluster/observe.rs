@@ -1,4 +1,4 @@
-//! What the broker's pod says about itself, in one sentence for people. Pure.
+//! Pure functions that summarise the state of a broker's pod in one human-readable sentence.
 
 use headwater_crds::{Reason, Verdict};
 use headwater_proto::internal::v1::BrokerState;
@@ -7,7 +7,8 @@ use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use super::slot::Slot;
 use super::volume::Stranded;
 
-/// Reasons for which a container waits and will wait until somebody changes something.
+/// Container waiting reasons that mean the image cannot be pulled. They persist until someone
+/// intervenes.
 const IMAGE_REASONS: [&str; 5] = [
     "ErrImagePull",
     "ImagePullBackOff",
@@ -15,10 +16,11 @@ const IMAGE_REASONS: [&str; 5] = [
     "ErrImageNeverPull",
     "ImageInspectError",
 ];
-/// Characters of a broker's last words that a condition shows.
+/// Maximum length of a failed broker's last log line in a condition.
 const LAST_WORDS_CHARS_MAX: usize = 600;
 
-/// What keeps a broker from serving, a fault before a wait; none: all serve.
+/// Returns the most severe reason that a broker is not serving, preferring faults to waits. `None`
+/// if all are serving.
 pub(super) fn worst_obstacle(slots: &[Slot]) -> Option<Verdict> {
     let obstacles = slots.iter().filter_map(obstacle);
     obstacles.min_by_key(|verdict| match verdict.reason() {
@@ -28,19 +30,20 @@ pub(super) fn worst_obstacle(slots: &[Slot]) -> Option<Verdict> {
     })
 }
 
-/// What keeps the broker from serving; none: it serves.
+/// Returns the reason that the broker is not serving, or `None` if it is.
 pub(super) fn obstacle(slot: &Slot) -> Option<Verdict> {
     let waits = |reason, message: String| Some(Verdict::Reconciling { reason, message });
     let name = &slot.name;
     let Some(pod) = &slot.pod else {
         return waits(
             Reason::BrokerNotReady,
-            format!("waits for the StatefulSet to make pod {name}"),
+            format!("waiting for the StatefulSet to create pod {name}"),
         );
     };
     if slot.is_pod_terminating() {
         let message = format!(
-            "pod {name} is stopping; on a node that is lost for good, delete the Node to end that"
+            "pod {name} is stopping; if its node is permanently lost, delete the Node to \
+             release the pod"
         );
         return waits(Reason::BrokerNotReady, message);
     }
@@ -54,16 +57,16 @@ pub(super) fn obstacle(slot: &Slot) -> Option<Verdict> {
                 Stranded::Kept(why) => format!("Its {why}. Add a node that can mount it"),
             };
             let message = format!(
-                "pod {name} has lost its node: {message}. {next}. To give the volume up and replace the broker now, \
-                 delete its claim and its pod"
+                "pod {name} has lost its node: {message}. {next}. To abandon the volume and \
+                 replace the broker now, delete its claim and its pod"
             );
             return waits(Reason::Unschedulable, message);
         }
         return waits(
             Reason::Unschedulable,
             format!(
-                "pod {name} cannot be placed: {message}. Free or add nodes, or change spec.resources, \
-                 spec.pod or spec.storage"
+                "pod {name} cannot be scheduled: {message}. Free up or add nodes, or change \
+                 spec.resources, spec.pod or spec.storage"
             ),
         );
     }
@@ -75,24 +78,24 @@ pub(super) fn obstacle(slot: &Slot) -> Option<Verdict> {
             BrokerState::Serving if slot.is_ready() => None,
             BrokerState::Serving => waits(
                 Reason::BrokerNotReady,
-                format!("pod {name} serves; waits for its readiness probe"),
+                format!("pod {name} is serving; waiting for its readiness probe"),
             ),
             BrokerState::Unformed => waits(
                 Reason::Forming,
-                format!("pod {name} waits to be told which cluster to form or join"),
+                format!("pod {name} is waiting to form or join a cluster"),
             ),
             BrokerState::Draining => {
                 waits(Reason::BrokerNotReady, format!("pod {name} is stopping"))
             }
             BrokerState::Opening | BrokerState::Unspecified => {
-                waits(Reason::BrokerNotReady, format!("pod {name} opens its log"))
+                waits(Reason::BrokerNotReady, format!("pod {name} is opening its log"))
             }
         },
         (None, Some(error)) => waits(
             Reason::BrokerNotReady,
-            format!("pod {name} runs, and the operator cannot ask it: {error}"),
+            format!("pod {name} is running, but the operator cannot query it: {error}"),
         ),
-        (None, None) => waits(Reason::BrokerNotReady, format!("pod {name} starts")),
+        (None, None) => waits(Reason::BrokerNotReady, format!("pod {name} is starting")),
     }
 }
 
@@ -100,7 +103,7 @@ fn container(pod: &Pod) -> Option<&ContainerStatus> {
     pod.status.as_ref()?.container_statuses.as_ref()?.first()
 }
 
-/// Why a container does not run although it should.
+/// Returns the reason that a container is failing to run, if any.
 fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
     let state = container.state.as_ref()?;
     let ended = |terminated: &k8s_openapi::api::core::v1::ContainerStateTerminated| {
@@ -113,7 +116,7 @@ fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
             ("", _) => "`kubectl logs --previous` shows its log".to_owned(),
             (words, _) => words.to_owned(),
         };
-        format!("the broker ended with exit code {code}: {why}")
+        format!("the broker exited with code {code}: {why}")
     };
     if let Some(terminated) = state
         .terminated
@@ -128,8 +131,8 @@ fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
     if IMAGE_REASONS.contains(&reason) {
         let image = &container.image;
         let message = format!(
-            "the image {image} cannot be had ({reason}: {message}); correct spec.image, or load the \
-             image into the nodes"
+            "the image {image} cannot be pulled ({reason}: {message}); correct spec.image, or \
+             load the image onto the nodes"
         );
         return Some((Reason::ImagePullFailed, message));
     }
@@ -150,7 +153,7 @@ fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
     }
 }
 
-/// The last line that says anything of what a broker left behind.
+/// Returns the last non-empty line of a broker's termination message.
 fn last_words(log: &str) -> String {
     let line = log.lines().rev().find(|line| !line.trim().is_empty());
     line.unwrap_or_default()

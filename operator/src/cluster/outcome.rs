@@ -2,14 +2,14 @@
 
 use headwater_crds::{Reason, Verdict};
 
-/// What a reconciliation came to.
 pub(super) struct Outcome {
     pub(super) verdict: Verdict,
-    /// The reason before the disks had their say: it tells whether an eviction is under way.
+    /// The reason before the disk outcome was combined into `verdict`. Indicates whether an
+    /// eviction is in progress.
     pub(super) restart_reason: Reason,
-    /// What runs from now on while the resource says nothing; none: as before.
+    /// The new defaults for when the spec sets no image or version. `None` keeps the previous ones.
     pub(super) pinned: Option<Pinned>,
-    /// The brokers that partitions were just spread over.
+    /// Digest of the brokers across which partitions were just rebalanced.
     pub(super) balanced_over: Option<String>,
     /// The resource's spec as JSON, if it was accepted.
     pub(super) valid_spec: Option<String>,
@@ -18,14 +18,14 @@ pub(super) struct Outcome {
     pub(super) running: Option<Verdict>,
 }
 
-/// What runs until the resource asks for something else.
+/// The image and version that run until the spec requests others.
 pub(super) struct Pinned {
     pub(super) image: String,
     pub(super) version: String,
 }
 
 impl Outcome {
-    /// A verdict, and no other news for the status.
+    /// Creates an outcome that changes only the conditions.
     pub(super) fn of(verdict: Verdict) -> Outcome {
         Outcome {
             restart_reason: verdict.reason(),
@@ -38,12 +38,12 @@ impl Outcome {
         }
     }
 
-    /// Reports a blocked change first, and then the state of the brokers that run without it.
+    /// Reports a blocked change first, followed by the state of the brokers that run without it.
     pub(super) fn despite(self, mut blocked: Verdict) -> Outcome {
         let (Verdict::Ready { message }
         | Verdict::Reconciling { message, .. }
         | Verdict::Stalled { message, .. }) = &mut blocked;
-        message.push_str(". The last valid spec stays in force");
+        message.push_str(". The last valid spec remains in effect");
         if !matches!(self.verdict, Verdict::Ready { .. }) {
             let (reason, state) = (self.verdict.reason().as_str(), self.verdict.message());
             message.push_str(&format!(" ({reason}: {state})"));

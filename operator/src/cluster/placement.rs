@@ -1,4 +1,4 @@
-//! The finding that one node or zone would take most brokers with it.
+//! The finding that a majority of the brokers share one node or zone.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,8 @@ pub(super) fn nodes(context: &Context) -> Api<DynamicObject> {
     Api::all_with(context.client.clone(), &ApiResource::erase::<v1::Node>(&()))
 }
 
-/// A shared node hides a shared zone, which follows from it.
+/// Returns the placement finding, if any. A shared node takes precedence over the shared zone that
+/// it implies.
 pub(super) async fn finding(
     context: &Context,
     cluster: &Cluster,
@@ -63,7 +64,7 @@ fn zone_of(slot: &Slot) -> Option<&String> {
     }
 }
 
-/// The failure domain that holds more than half of several brokers, and their pods.
+/// Returns the failure domain that holds more than half of several brokers, and their pods.
 fn majority<'a>(
     brokers: &[&'a Slot],
     domain_of: fn(&Slot) -> Option<&String>,

@@ -1,4 +1,4 @@
-//! Which pod is restarted next. Pure.
+//! Pure decision of which pod to restart next.
 
 use headwater_crds::{Reason, Verdict};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -9,13 +9,14 @@ use super::dereference::Found;
 use super::slot::Slot;
 use super::{build, observe};
 
-/// Label by which a StatefulSet says which revision a pod was made from.
+/// Label with the StatefulSet revision from which a pod was created.
 const REVISION_LABEL: &str = "controller-revision-hash";
 
-/// What to do about the pods.
+/// The next action of a rolling restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// All are up to date, or one is not ready: a rollout stops at the first pod that does not come back.
+    /// All pods are up to date, or one is not ready. A rollout stops at the first pod that does not
+    /// become ready.
     Nothing,
     /// No pod may be evicted now.
     Hold(Verdict),
@@ -26,21 +27,23 @@ pub(super) enum Step {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Eviction {
     pub(super) pod: String,
-    /// Its UID, so that no other pod of that name is evicted.
+    /// The pod's UID, so that a newer pod with the same name is not evicted.
     pub(super) uid: String,
-    /// What the new pod has, in words.
+    /// Human-readable description of the change that the new pod gets.
     pub(super) change: String,
-    /// The broker that needs the disruption token; none: it is alone, or the cluster does without it already.
+    /// The broker that needs the disruption token. `None` if it is the only broker or is already
+    /// out of service.
     pub(super) token_for: Option<i32>,
 }
 
-/// The slots that a StatefulSet makes pods for.
+/// Returns the slots within the StatefulSet's replica count.
 pub(super) fn slots_of<'a>(set: &StatefulSet, found: &'a Found) -> &'a [Slot] {
     let pods = set.spec.as_ref().and_then(|spec| spec.replicas);
     found.split(pods.unwrap_or(1)).0
 }
 
-/// Compares the pods with the StatefulSet as it was last applied. Broken pods go first, the quorum's leader last.
+/// Compares the pods with the last applied StatefulSet. Broken pods restart first and the quorum
+/// leader last.
 pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
     let slots = slots_of(set, found);
     let running = slots.iter().rev().filter(|slot| !slot.is_pod_terminating());
@@ -57,7 +60,7 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
     let Some(newest) = status.and_then(|status| status.update_revision.as_ref()) else {
         return Step::Hold(Verdict::Reconciling {
             reason: Reason::Applying,
-            message: "waits for the StatefulSet's controller".to_owned(),
+            message: "waiting for the StatefulSet controller".to_owned(),
         });
     };
     let evict = |pod: &Pod, change, token_for| {
@@ -90,7 +93,8 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
             Some(Reason::ImagePullFailed | Reason::BrokerFailing | Reason::Unschedulable)
         )
     };
-    // The new template may be at fault. A pod that could come back with the old one keeps it.
+    // The new template may be at fault, so pods that could recover with the old one are not
+    // restarted.
     if updated.iter().any(|(slot, _)| fails(slot)) {
         outdated.retain(|(slot, _)| {
             !matches!(
@@ -147,7 +151,7 @@ fn claim_terminating(pod: &str) -> Verdict {
     }
 }
 
-/// What is different in the new template, in words.
+/// Describes how the new template differs from the pod.
 fn change(set: &StatefulSet, pod: &Pod) -> String {
     let image_of = |spec: Option<&PodSpec>| spec?.containers.first()?.image.clone();
     let new = set
@@ -156,7 +160,7 @@ fn change(set: &StatefulSet, pod: &Pod) -> String {
         .and_then(|spec| spec.template.spec.as_ref());
     let old = pod.spec.as_ref();
     match (image_of(old), image_of(new)) {
-        (Some(old), Some(new)) if old != new => format!("image {new} in place of {old}"),
+        (Some(old), Some(new)) if old != new => format!("image {new} instead of {old}"),
         _ => "a changed configuration or pod".to_owned(),
     }
 }

@@ -1,4 +1,4 @@
-//! Carries out what `members.rs` decides.
+//! Executes the decisions of `members.rs`.
 
 use headwater_core::reason::Reason as Refusal;
 use headwater_crds::{Cluster, Reason, Verdict};
@@ -17,12 +17,12 @@ use crate::brokers::{BrokerEndpoint, BrokerError};
 use crate::context::Context;
 use crate::{apply, events};
 
-/// What the steps came to.
+/// The result of executing the membership steps.
 #[derive(Default)]
 pub(super) struct Scaled {
-    /// The last step that was taken.
+    /// The last step that succeeded.
     pub(super) taken: Option<Verdict>,
-    /// The last step that was refused.
+    /// The last step that was rejected.
     pub(super) refused: Option<Verdict>,
     /// The new `status.balancedOver`.
     pub(super) balanced_over: Option<String>,
@@ -46,7 +46,7 @@ async fn release(context: &Context, cluster: &Cluster, slot: &Slot) -> Result<()
         && disk::discard(context, cluster, claim).await?
     {
         let note = format!(
-            "claim {}, which the cluster no longer uses",
+            "deleted claim {}, which the cluster no longer uses",
             claim.name_any()
         );
         events::normal(context, cluster, "ClaimDeleted", note).await;
@@ -54,7 +54,7 @@ async fn release(context: &Context, cluster: &Cluster, slot: &Slot) -> Result<()
     Ok(())
 }
 
-/// Takes the steps that are due.
+/// Executes the steps that are due.
 pub(super) async fn scale(
     context: &Context,
     cluster: &Cluster,
@@ -135,7 +135,7 @@ async fn join(
     at: &BrokerEndpoint,
     slot: &Slot,
 ) -> Result<(), BrokerError> {
-    // The IP address works at once. The names still work after their pods have restarted.
+    // The IP address works immediately. The DNS names still work after their pods restart.
     let members = found.quorum.iter().flat_map(|quorum| &quorum.members);
     let named = members.map(|member| build::internal_address(cluster, &member.node_name));
     let request = JoinClusterRequest {
@@ -147,23 +147,23 @@ async fn join(
         storage_id: slot.storage_id().cloned().unwrap_or_default(),
         members: [at.address.clone()].into_iter().chain(named).collect(),
     };
-    let newcomer = slot.endpoint.as_ref().expect("its broker has answered");
+    let newcomer = slot.endpoint.as_ref().expect("its broker has responded");
     context.brokers.join(newcomer, request).await
 }
 
-/// The reason of the condition, the reason of the event, and the text of both.
+/// Returns the condition reason, the event reason and their shared message.
 fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
     match step {
         Step::Join(slot) => (
             Reason::Scaling,
             "BrokerJoining",
-            format!("pod {} joins the cluster", slot.name),
+            format!("pod {} is joining the cluster", slot.name),
         ),
         Step::Replace { old, new: None } => (
             Reason::Replacing,
             "VolumeLost",
             format!(
-                "pod {} has an empty volume; broker {} is replaced",
+                "pod {} has an empty volume; replacing broker {}",
                 old.node_name, old.broker_id
             ),
         ),
@@ -174,7 +174,7 @@ fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
             Reason::Replacing,
             "BrokerReplacing",
             format!(
-                "broker {} gets the replicas of broker {}",
+                "broker {} is taking over the replicas of broker {}",
                 new.broker_id, old.broker_id
             ),
         ),
@@ -182,7 +182,8 @@ fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
             Reason::Replacing,
             "NodeLost",
             format!(
-                "the volume of pod {} was bound to a deleted node; its claim is deleted and broker {} is replaced",
+                "the volume of pod {} was bound to a deleted node; deleting its claim and \
+                 replacing broker {}",
                 slot.name, old.broker_id
             ),
         ),
@@ -191,7 +192,7 @@ fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
             (
                 Reason::Scaling,
                 "ScalingIn",
-                format!("partitions move off {}", pods.join(", ")),
+                format!("moving partitions off {}", pods.join(", ")),
             )
         }
         Step::Keep(member) => (
@@ -207,12 +208,12 @@ fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
         Step::Rebalance(_) => (
             Reason::Replicating,
             "Rebalancing",
-            "partitions are spread over the brokers".to_owned(),
+            "rebalancing partitions across the brokers".to_owned(),
         ),
         Step::ElectPreferredLeaders => (
             Reason::Replicating,
             "LeadersElected",
-            "preferred replicas lead again".to_owned(),
+            "elected the preferred leaders".to_owned(),
         ),
     }
 }
@@ -229,11 +230,12 @@ fn refusal(step: &Step<'_>, error: &BrokerError) -> Verdict {
             let command = format!("`headwater broker replace {} --accept-loss`", old.broker_id);
             let remedy = match new {
                 None => format!(
-                    "Give claim {} its volume back, or run {command}",
+                    "Restore the volume of claim {}, or run {command}",
                     build::claim_name(&old.node_name)
                 ),
                 Some(_) => format!(
-                    "The new broker has joined; run {command} again to give it these partitions"
+                    "The new broker has joined; run {command} again to assign these partitions \
+                     to it"
                 ),
             };
             Verdict::Stalled {

@@ -1,4 +1,4 @@
-//! The place of one broker in the StatefulSet. Its ordinal says nothing about the broker's id.
+//! One broker's position in the StatefulSet. Its ordinal is unrelated to the broker's id.
 
 use headwater_crds::BrokerStatus;
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse, Member};
@@ -7,28 +7,28 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, PodCondition};
 use super::volume::Stranded;
 use crate::brokers::{BrokerEndpoint, BrokerError};
 
-/// A pod's name, and what exists under it.
+/// A pod name and the objects and state associated with it.
 #[derive(Default)]
 pub(super) struct Slot {
     /// Name of the pod, which is also the broker's node name.
     pub(super) name: String,
     pub(super) pod: Option<Pod>,
     pub(super) claim: Option<PersistentVolumeClaim>,
-    /// What the Cluster's status says about the broker on this very claim.
+    /// The entry in the Cluster's status for the broker on this claim, matched by UID.
     pub(super) known: BrokerStatus,
-    /// The node that the pod runs on, or ran on last.
+    /// The node on which the pod runs or last ran.
     pub(super) node: Node,
-    /// Set if that node was deleted and the pod finds no other.
+    /// Set if that node was deleted and the pod cannot be scheduled elsewhere.
     pub(super) stranded: Option<Stranded>,
-    /// Where the broker listens for the operator, if it runs.
+    /// The broker's internal listener, if it is running.
     pub(super) endpoint: Option<BrokerEndpoint>,
-    /// What the broker says of itself, if it answers.
+    /// The broker's self-description, if it responded.
     pub(super) broker: Option<GetBrokerResponse>,
-    /// Why it does not, if it runs and does not.
+    /// The error, if the broker is running but did not respond.
     pub(super) silence: Option<BrokerError>,
 }
 
-/// What matters about a node.
+/// The result of looking up a node.
 #[derive(Default, PartialEq, Eq)]
 pub(super) enum Node {
     /// It was not looked up, or has no zone.
@@ -39,7 +39,7 @@ pub(super) enum Node {
 }
 
 impl Slot {
-    /// A condition of the pod.
+    /// Returns the pod condition of the given type.
     pub(super) fn condition(&self, kind: &str) -> Option<&PodCondition> {
         let conditions = self.pod.as_ref()?.status.as_ref()?.conditions.as_ref()?;
         conditions.iter().find(|condition| condition.type_ == kind)
@@ -51,7 +51,7 @@ impl Slot {
             .is_some_and(|ready| ready.status == "True")
     }
 
-    /// What the scheduler says about a pod that it cannot place.
+    /// Returns the scheduler's condition if the pod cannot be scheduled.
     pub(super) fn unschedulable(&self) -> Option<&PodCondition> {
         self.condition("PodScheduled")
             .filter(|scheduled| scheduled.status == "False")
@@ -73,14 +73,14 @@ impl Slot {
             .is_some_and(|claim| claim.metadata.deletion_timestamp.is_some())
     }
 
-    /// The broker, if it answers and is in this state.
+    /// Returns the broker if it responded and is in `state`.
     pub(super) fn broker_if(&self, state: BrokerState) -> Option<&GetBrokerResponse> {
         self.broker
             .as_ref()
             .filter(|broker| broker.state() == state)
     }
 
-    /// UUID of the data directory on the volume: as the broker says, or said last.
+    /// Returns the UUID of the volume's data directory, as the broker last reported it.
     pub(super) fn storage_id(&self) -> Option<&String> {
         let said = self.broker.as_ref().map(|broker| &broker.storage_id);
         said.or(self.known.storage_id.as_ref())
@@ -95,7 +95,8 @@ impl Slot {
             .find(|member| member.storage_id == *storage)
     }
 
-    /// The members that belong here by their data or their name: two while one replaces the other.
+    /// Returns the members that match this slot by storage id or name. There are two during a
+    /// replacement.
     pub(super) fn members<'a>(
         &self,
         quorum: &'a GetMembersResponse,
@@ -106,12 +107,13 @@ impl Slot {
         })
     }
 
-    /// Whether this is a new pod that no node has room for. The cluster does not miss it.
+    /// Returns whether this is a new pod that no node has capacity for. It is not a member, so the
+    /// cluster does not depend on it.
     pub(super) fn waits_for_room(&self, quorum: &GetMembersResponse) -> bool {
         self.unschedulable().is_some() && self.members(quorum).next().is_none()
     }
 
-    /// Whether the volume is that of a broker that has left the cluster for good.
+    /// Returns whether the volume belongs to a broker that has permanently left the cluster.
     pub(super) fn is_retired(&self, quorum: &GetMembersResponse) -> bool {
         self.storage_id()
             .is_some_and(|storage| quorum.retired_storage_ids.contains(storage))

@@ -1,4 +1,4 @@
-//! What a Cluster's status says. Pure.
+//! Pure functions that compute a Cluster's status.
 
 use headwater_crds::{
     BrokerStatus, Cluster, ClusterStatus, Verdict, internal_secret_name, set_conditions,
@@ -12,7 +12,7 @@ use super::outcome::Outcome;
 use super::slot::{Node, Slot};
 use super::{build, claims, findings};
 
-/// The status after a reconciliation.
+/// Returns the status after a reconciliation.
 pub(super) fn status(
     old: &ClusterStatus,
     cluster: &Cluster,
@@ -78,7 +78,7 @@ pub(super) fn status(
     }
 }
 
-/// The status that was there with other conditions: nothing else is known anew.
+/// Returns the existing status with only the conditions updated.
 pub(super) fn with_verdict(cluster: &Cluster, verdict: &Verdict) -> ClusterStatus {
     let mut status = cluster.status.clone().unwrap_or_default();
     let now = Time(Timestamp::now());
@@ -87,7 +87,8 @@ pub(super) fn with_verdict(cluster: &Cluster, verdict: &Verdict) -> ClusterStatu
     status
 }
 
-/// The broker of a slot that has a pod or a claim. What a broker that does not answer said last stays.
+/// Returns the status of a slot that has a pod or a claim. An unreachable broker keeps its last
+/// reported values.
 fn broker(slot: &Slot, found: &Found) -> Option<BrokerStatus> {
     if slot.pod.is_none() && slot.claim.is_none() {
         return None;
@@ -118,7 +119,7 @@ fn broker(slot: &Slot, found: &Found) -> Option<BrokerStatus> {
     Some(broker)
 }
 
-/// What a Secret that keeps a cluster's identity is called, for messages.
+/// Returns the name of the Secret that holds the cluster's identity.
 pub(super) fn secret_name(cluster: &Cluster) -> String {
     internal_secret_name(&cluster.name_any())
 }

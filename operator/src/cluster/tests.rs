@@ -1,4 +1,4 @@
-//! YAML in, resources out; and what is decided from what is found.
+//! Tests of validating a Cluster and building its children.
 
 mod crashes;
 mod decisions;
@@ -36,7 +36,7 @@ fn cluster(yaml: &str) -> Cluster {
 const MINIMAL: &str = include_str!("tests/minimal.yaml");
 const EVERYTHING: &str = include_str!("tests/everything.yaml");
 
-/// Nothing but a Secret with credentials for every tier.
+/// Observed state with only a credentials Secret that fits every tested backend.
 fn found() -> Found {
     let keys = ["access_key_id", "secret_access_key", "credential.json"];
     Found {
@@ -49,7 +49,7 @@ fn valid(cluster: &Cluster) -> ValidCluster {
     validate(cluster, &found(), &settings()).unwrap()
 }
 
-/// All children as one YAML text.
+/// Returns all children as one YAML document stream.
 fn children(cluster: &Cluster) -> String {
     let valid = valid(cluster);
     let mut all = build::around_the_pod(cluster, &valid).unwrap();
@@ -63,7 +63,7 @@ fn children(cluster: &Cluster) -> String {
     texts.join("---\n")
 }
 
-/// Compares with a committed file; `HEADWATER_BLESS=1` writes it anew.
+/// Compares with a golden file. `HEADWATER_BLESS=1` rewrites the file.
 fn check(cluster_yaml: &str, file: &str, golden: &str) {
     let made = children(&cluster(cluster_yaml));
     if std::env::var_os("HEADWATER_BLESS").is_some() {
@@ -73,8 +73,8 @@ fn check(cluster_yaml: &str, file: &str, golden: &str) {
     }
     assert_eq!(
         made, golden,
-        "{file}; a difference in the pod template or the configuration restarts every broker when its \
-         operator is upgraded. HEADWATER_BLESS=1 writes the file anew; look at the difference before \
+        "{file}; a change of the pod template or the configuration restarts every broker when \
+         its operator is upgraded. HEADWATER_BLESS=1 rewrites the file; review the diff before \
          you commit it"
     );
 }
@@ -130,7 +130,7 @@ fn a_resource_that_lost_its_status_keeps_the_image_that_runs() {
     };
     let image = |declared: &Cluster| validate(declared, &found, &settings()).unwrap().image;
     assert_eq!(image(&declared), "example.com/hw:7");
-    // Also if nothing may be changed at first.
+    // This also holds if the first reconciliation applies nothing.
     declared.metadata.generation = Some(1);
     let refused = Outcome::of(paused());
     let status = status(&ClusterStatus::default(), &declared, &refused, &found);
@@ -171,7 +171,7 @@ fn a_changed_configuration_is_a_changed_template_and_other_changes_are_not() {
     assert_eq!(
         template(&declared),
         before,
-        "nothing that the broker is started with"
+        "the broker's startup settings are unchanged"
     );
     let key = "limits.connections_max".to_owned();
     let text = headwater_crds::ConfigText("100".to_owned());
@@ -193,7 +193,7 @@ fn resources_that_no_pod_can_have_are_refused() {
     };
     refused(
         "requests: {memory: 1Gi}",
-        "memory is requested with 1Gi and limited to 512Mi",
+        "the memory request 1Gi exceeds the limit 512Mi",
     );
     refused(
         "{requests: {cpu: 2}, limits: {cpu: 1500m}}",
@@ -204,7 +204,7 @@ fn resources_that_no_pod_can_have_are_refused() {
         "limits: {memory: -1}",
         "spec.resources.limits: memory is -1",
     );
-    // What nobody asked for gives way.
+    // The default request is lowered to the limit.
     let little = judged("limits: {cpu: 50m}").unwrap();
     assert_eq!(little.requests["cpu"], "50m");
     let much = judged("{requests: {memory: 1Gi}, limits: {memory: 2Gi}}").unwrap();
@@ -328,7 +328,7 @@ fn an_image_that_never_served_is_not_pinned() {
     let mut declared = cluster(MINIMAL);
     assert!(
         super::converge::pins(&declared, &failing),
-        "the operator's own, at creation"
+        "the operator's default image is pinned at creation"
     );
     declared.spec.version = Some("9.9.9".to_owned());
     assert!(!super::converge::pins(&declared, &failing));

@@ -1,4 +1,4 @@
-//! All the judgement that needs nothing but the resource and what was read: what shall run.
+//! Validates a Cluster using only its spec and the observed state, and determines what should run.
 
 use std::collections::BTreeMap;
 
@@ -10,32 +10,33 @@ use super::dereference::Found;
 use super::{applied, build, members};
 use crate::context::Settings;
 
-/// Seconds that a broker has to stop when the resource says nothing: leaders are handed over,
-/// streams end, every log is closed.
+/// Default termination grace period, in which a broker transfers leadership, ends its streams and
+/// closes its logs.
 const GRACE_SECONDS_DEFAULT: i64 = 120;
-/// How long a broker goes on serving after it was told to stop, so that whoever routes to it notices.
+/// Time for which a broker keeps serving after the stop signal, so that routing can move away from
+/// it.
 const SHUTDOWN_DELAY_SECONDS: i64 = 5;
-/// The longest that connections get to end. What is in flight is answered within milliseconds; what
-/// takes longer is a peer that has vanished.
+/// Maximum time for connections to drain. In-flight requests complete within milliseconds, so only
+/// a vanished peer takes longer.
 const CONNECTIONS_SECONDS_MAX: i64 = 15;
-/// Where the volume is mounted, and the directory in it: a file system has a `lost+found` of its
-/// own at its root.
+/// Mount path of the volume. The data is in a subdirectory, because a file system has `lost+found`
+/// at its root.
 pub(super) const VOLUME_DIR: &str = "/var/lib/headwater";
 const DATA_DIR: &str = "/var/lib/headwater/data";
-/// Where the Secret is mounted.
+/// Mount path of the internal Secret.
 pub(super) const SECRET_DIR: &str = "/etc/headwater/internal";
-/// Where the Secret with the tier's credentials is mounted.
+/// Mount path of the tier's credentials Secret.
 pub(super) const TIER_CREDENTIALS_DIR: &str = "/etc/headwater/tier-credentials";
-/// What a broker may use when the resource says nothing.
+/// Default memory limit of a broker.
 const MEMORY_DEFAULT: &str = "512Mi";
 const CPU_REQUEST_DEFAULT: &str = "100m";
 
-/// A cluster that can be built.
+/// A validated Cluster, ready to be built.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct ValidCluster {
     pub(super) namespace: String,
     pub(super) name: String,
-    /// How many pods the StatefulSet has. More than `spec.replicas` during a scale-in.
+    /// Replica count of the StatefulSet. Exceeds `spec.replicas` during a scale-in.
     pub(super) pods: i32,
     pub(super) image: String,
     pub(super) version: String,
@@ -46,7 +47,7 @@ pub(super) struct ValidCluster {
     pub(super) limits: BTreeMap<String, String>,
     /// The Secret with the tier's credentials, if there is one to mount.
     pub(super) tier_secret: Option<String>,
-    /// Where the operator is, for the network policy.
+    /// Used by the NetworkPolicy.
     pub(super) operator_namespace: String,
     /// Pods of an older operator get the default anti-affinity with their next image, because an
     /// upgrade of the operator must not restart brokers.
@@ -54,8 +55,8 @@ pub(super) struct ValidCluster {
 }
 
 impl ValidCluster {
-    /// The configuration as a broker with the new memory limit would see it: the one that is asked
-    /// whether it would do still has the old limit.
+    /// Returns the configuration with the new memory limit set explicitly, because the broker that
+    /// validates it still runs with the old limit.
     pub(super) fn configuration_with_memory(&self) -> String {
         const KEY: &str = "memory.limit_bytes";
         let limit = self.limits.get("memory").cloned();
@@ -69,17 +70,17 @@ impl ValidCluster {
     }
 }
 
-/// `spec.paused` is set.
+/// Returns the result for a Cluster with `spec.paused` set.
 pub(super) fn paused() -> Verdict {
     Verdict::Stalled {
         reason: Reason::Paused,
-        message: "paused: brokers go on as they are and no change is applied; set spec.paused to \
-                  false to go on"
+        message: "paused: the brokers keep running and no changes are applied; set spec.paused to \
+             false to resume"
             .to_owned(),
     }
 }
 
-/// Judges a Cluster.
+/// Validates a Cluster's spec and its tier credentials.
 pub(super) fn validate(
     cluster: &Cluster,
     found: &Found,
@@ -90,7 +91,8 @@ pub(super) fn validate(
     Ok(valid)
 }
 
-/// The part of [`validate`] that a spec in force must pass. Its pods start without the tier's Secret.
+/// The part of [`validate`] that also applies to a spec already in effect, whose pods can start
+/// without the tier's Secret.
 pub(super) fn validate_spec(
     cluster: &Cluster,
     found: &Found,
@@ -107,8 +109,8 @@ pub(super) fn validate_spec(
         return Err(Verdict::Stalled {
             reason: Reason::NameTaken,
             message: format!(
-                "the Secret {name} has no key secret with 64 hexadecimal digits: it is not this \
-                 cluster's; delete it or rename it, and the operator makes one"
+                "the Secret {name} has no key secret with 64 hexadecimal digits, so it does not \
+                 belong to this cluster; delete or rename it to let the operator create one"
             ),
         });
     }
@@ -118,7 +120,7 @@ pub(super) fn validate_spec(
     for key in pod.labels.keys() {
         if key.starts_with("app.kubernetes.io/") {
             return Err(invalid(format!(
-                "spec.pod.labels: {key} is set by the operator; take it out"
+                "spec.pod.labels: {key} is set by the operator; remove it"
             )));
         }
     }
@@ -161,7 +163,7 @@ fn runs_without_anti_affinity(cluster: &Cluster, found: &Found, image: &str) -> 
     })
 }
 
-/// A missing or incomplete Secret holds up every change, and nothing else.
+/// A missing or incomplete Secret blocks all changes, but does not affect running brokers.
 fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Result<(), Verdict> {
     let Some(tier) = &cluster.spec.tier else {
         return Ok(());
@@ -191,7 +193,7 @@ fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Resul
         }
         Some(_) => format!(
             "the Secret {name}, which spec.tier.credentialsSecret names, has no value for {}; \
-             backend {} needs {}: add what is missing",
+             backend {} needs {}: add the missing keys",
             missing.join(" and "),
             tier.backend,
             needed.join(" and ")
@@ -203,8 +205,8 @@ fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Resul
     })
 }
 
-/// What runs: as asked, else as it was pinned, else the operator's own. A resource that lost its
-/// status (it was restored from a backup) finds the pin in what runs.
+/// Returns the image and version to run: from the spec, else the pinned ones, else the operator's.
+/// A resource restored from a backup without its status keeps the running image.
 fn image(cluster: &Cluster, found: &Found, settings: &Settings) -> (String, String) {
     let spec = &cluster.spec;
     let status = cluster.status.as_ref();
@@ -232,8 +234,8 @@ fn image(cluster: &Cluster, found: &Found, settings: &Settings) -> (String, Stri
     )
 }
 
-/// The same repository at another version. The operator's own version keeps its own tag, which may
-/// say more than the version.
+/// Returns the same repository with `version` as its tag. The operator's version keeps the original
+/// tag, which may be more specific.
 fn tagged(reference: &str, version: &str) -> String {
     if version == env!("CARGO_PKG_VERSION") {
         return reference.to_owned();
@@ -248,12 +250,13 @@ fn tagged(reference: &str, version: &str) -> String {
     format!("{repository}:{version}")
 }
 
-/// Amounts by the name of the resource.
+/// Quantities by resource name.
 type Amounts = BTreeMap<String, String>;
 
-/// Requests and limits. A broker divides its memory limit, so there always is one, and it is
-/// requested whole: memory that is promised and not there kills brokers. What no pod can have is
-/// refused here: an API server may take it, and then there is a StatefulSet that makes no pod.
+/// Returns the requests and limits. A memory limit is always set, because the broker budgets its
+/// memory from it. It is requested in full by default, because overcommitted memory gets brokers
+/// killed. Values that are invalid for a pod are rejected here, because the API server may accept a
+/// StatefulSet that then creates no pods.
 fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
     let ResourcesSpec {
         mut requests,
@@ -283,7 +286,7 @@ fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
             && limit.amount() < Some(asked)
         {
             return Err(format!(
-                "spec.resources: {key} is requested with {request} and limited to {limit}; lower \
+                "spec.resources: the {key} request {request} exceeds the limit {limit}; lower \
                  spec.resources.requests.{key} or raise spec.resources.limits.{key}"
             ));
         }
@@ -295,10 +298,11 @@ fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
     Ok((text(requests), text(limits)))
 }
 
-/// The broker's configuration file: what the operator decides, the topic defaults, and the rest.
+/// Renders the broker's configuration file from the operator's settings, the topic defaults and
+/// `spec.config`.
 fn configuration(cluster: &Cluster, namespace: &str, grace_seconds: i64) -> Result<String, String> {
     let spec = &cluster.spec;
-    // At most half of what is left after the delay: the other half is for closing the logs.
+    // Use at most half of the time left after the delay. The other half is for closing the logs.
     let connections_seconds =
         CONNECTIONS_SECONDS_MAX.min((grace_seconds - SHUTDOWN_DELAY_SECONDS) / 2);
     let mut keys: BTreeMap<&str, String> = BTreeMap::from([
@@ -335,7 +339,8 @@ fn configuration(cluster: &Cluster, namespace: &str, grace_seconds: i64) -> Resu
     ))
 }
 
-/// A value in the least unit: brokers of every version read it, and another spelling in the resource restarts none.
+/// Formats a value in its base unit, so that all broker versions can parse it and an equivalent
+/// spelling in the spec causes no restart.
 fn in_configuration(form: Form, number: i64) -> String {
     match (form, number) {
         (Form::TimeOrForever(..), -1) => "forever".to_owned(),

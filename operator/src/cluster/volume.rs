@@ -6,7 +6,7 @@ use kube::api::{Api, ListParams};
 use super::{build, placement};
 use crate::context::Context;
 
-/// Parts of topology keys that stand for several nodes, even if a value is also a node's name.
+/// Substrings of topology keys that denote several nodes, even if the value equals a node's name.
 const SHARED_DOMAINS: [&str; 3] = ["zone", "region", "rack"];
 
 /// The volume of an unschedulable pod whose node was deleted.
@@ -14,7 +14,7 @@ const SHARED_DOMAINS: [&str; 3] = ["zone", "region", "rack"];
 pub(super) enum Stranded {
     /// Only the deleted node could mount it.
     LostWithNode,
-    /// It may be intact. The text says why it is kept.
+    /// The volume may be intact. The text explains why it is kept.
     Kept(String),
 }
 
@@ -27,7 +27,8 @@ enum Host<'a> {
     Labelled(&'a str, &'a str),
 }
 
-/// Classifies a volume that was last mounted on the deleted `node`. Every doubt keeps it.
+/// Classifies a volume that was last mounted on the deleted `node`. In case of doubt, the volume is
+/// kept.
 pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Stranded {
     let kept = |why: String| Stranded::Kept(format!("volume {volume} is kept, because {why}"));
     let volumes: Api<PersistentVolume> = Api::all(context.client.clone());
@@ -56,14 +57,15 @@ pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Str
 fn unreadable(request: &str, error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) if status.code == 403 => {
-            format!("the operator lacks the right to {request}")
+            format!("the operator lacks permission to {request}")
         }
         kube::Error::Api(status) => format!("the operator failed to {request}: {}", status.message),
         error => format!("the operator failed to {request}: {error}"),
     }
 }
 
-/// Terms are alternatives, so all of them must name the same host.
+/// Returns the only host that can mount the volume, if there is one. Terms are ORed, so all must
+/// name the same host.
 fn only_host<'a>(volume: &'a PersistentVolume, node: &str) -> Option<Host<'a>> {
     let affinity = volume.spec.as_ref()?.node_affinity.as_ref()?;
     let terms = affinity.required.as_ref()?.node_selector_terms.iter();
@@ -176,11 +178,11 @@ mod tests {
         assert_eq!(classified("", json!([])).await, "lost");
         for (forbidden, nodes, words) in [
             ("", json!([{"metadata": {}}]), "another node has its label"),
-            ("/api/v1/nodes", json!([]), "right to list nodes"),
+            ("/api/v1/nodes", json!([]), "permission to list nodes"),
             (
                 "/api/v1/persistentvolumes/pv",
                 json!([]),
-                "right to get persistentvolumes",
+                "permission to get persistentvolumes",
             ),
         ] {
             let why = classified(forbidden, nodes).await;

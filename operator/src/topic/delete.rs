@@ -1,5 +1,5 @@
-//! The end of a Topic. With policy `Delete` the topic goes before the resource may: never another
-//! topic than the one that this resource had, and the resource never waits for ever.
+//! Deletion of a Topic. With policy `Delete`, the topic is deleted before the finalizer is removed.
+//! Only the topic bound to this resource is ever deleted, and the resource never blocks forever.
 
 use std::time::Duration;
 
@@ -15,10 +15,10 @@ use crate::brokers::BrokerError;
 use crate::context::Context;
 use crate::{apply, events};
 
-/// How long a Topic in a namespace that is going waits for brokers that do not answer.
+/// Maximum time that a Topic in a terminating namespace waits for unreachable brokers.
 const TERMINATING_WAIT: Duration = Duration::from_secs(30);
 
-/// Lets the resource go, after its topic if that is the policy.
+/// Deletes the topic if the policy requires it, then removes the finalizer.
 pub(super) async fn delete(
     context: &Context,
     api: &Api<Topic>,
@@ -33,8 +33,8 @@ pub(super) async fn delete(
             Ok((reason, note)) => events::normal(context, topic, reason, note).await,
             Err(error) if waits(context, topic).await => {
                 let message = format!(
-                    "waits for the cluster to delete the topic: {error}; `headwater k8s unstick` \
-                     lets the resource go and leaves the records"
+                    "waiting for the cluster to delete the topic: {error}; `headwater k8s \
+                     unstick` removes the finalizer and keeps the records"
                 );
                 let verdict = Verdict::Reconciling {
                     reason: Reason::Deleting,
@@ -47,7 +47,8 @@ pub(super) async fn delete(
             }
             Err(_) => {
                 let note = format!(
-                    "the namespace is going and the cluster did not answer; topic {} stays there",
+                    "the namespace is terminating and the cluster did not respond; topic {} is \
+                     retained",
                     topic.full_name()
                 );
                 events::warning(context, topic, "TopicRetained", note).await;
@@ -58,7 +59,7 @@ pub(super) async fn delete(
     Ok(Action::await_change())
 }
 
-/// Deletes the topic that this resource had. What there is to tell: reason and note.
+/// Deletes the topic bound to this resource. Returns the reason and note of the event to publish.
 async fn remove(
     context: &Context,
     topic: &Topic,
@@ -72,7 +73,7 @@ async fn remove(
     };
     let status = topic.status.as_ref();
     let Some(id) = status.and_then(|status| status.topic_id.clone()) else {
-        let note = format!("this resource never had a topic; {name}, if there is one, stays");
+        let note = format!("this resource was never bound to a topic; {name} is retained if it exists");
         return Ok(("TopicRetained", note));
     };
     Ok(
@@ -83,18 +84,18 @@ async fn remove(
         {
             true => (
                 "TopicDeleted",
-                format!("topic {name}, id {id}, and its records"),
+                format!("deleted topic {name}, id {id}, and its records"),
             ),
             false => {
-                let note = format!("there is no topic {name} with id {id} any more");
+                let note = format!("topic {name} with id {id} no longer exists");
                 ("TopicRetained", note)
             }
         },
     )
 }
 
-/// Whether to wait for brokers that do not answer. A namespace that is going is held up for a while
-/// only.
+/// Returns whether to keep waiting for unreachable brokers. A terminating namespace is blocked for
+/// at most `TERMINATING_WAIT`.
 async fn waits(context: &Context, topic: &Topic) -> bool {
     let since = topic.metadata.deletion_timestamp.as_ref();
     let waited = since.map(|since| Timestamp::now().duration_since(since.0).as_secs());

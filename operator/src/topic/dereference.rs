@@ -1,4 +1,4 @@
-//! All the reading: what the Topic refers to. No judgement.
+//! Looks up the objects that a Topic refers to. Makes no decisions.
 
 use headwater_crds::Topic;
 use kube::ResourceExt as _;
@@ -6,18 +6,16 @@ use kube::ResourceExt as _;
 use crate::context::{Context, Declared};
 use crate::directory::Whereabouts;
 
-/// What a Topic refers to.
+/// The observed state of the objects that a Topic refers to.
 pub(super) struct Found {
-    /// The Cluster that it names.
     pub(super) cluster: Declared,
-    /// Where its brokers are.
     pub(super) brokers: Whereabouts,
-    /// A Topic, `namespace/name`, that declares the same topic and counts.
+    /// Another Topic, as `namespace/name`, that declares the same topic and takes precedence.
     pub(super) rival: Option<String>,
 }
 
 impl Found {
-    /// Whether nothing can be said yet: the operator has just started.
+    /// Returns whether the state is still unknown because the operator has just started.
     pub(super) fn is_early(&self) -> bool {
         match self.cluster {
             Declared::NotListed => true,
@@ -26,7 +24,7 @@ impl Found {
         }
     }
 
-    /// Whether the topic is this resource's to delete, and there is a cluster to delete it from.
+    /// Returns whether this resource owns the topic and its cluster still exists.
     pub(super) fn may_delete(&self) -> bool {
         match &self.cluster {
             Declared::Is(cluster) => {
@@ -37,7 +35,7 @@ impl Found {
     }
 }
 
-/// Reads it from the stores.
+/// Reads the observed state from the caches.
 pub(super) fn dereference(context: &Context, topic: &Topic) -> Found {
     let (namespace, name) = topic.cluster();
     let all = context.all_topics();
@@ -50,8 +48,8 @@ pub(super) fn dereference(context: &Context, topic: &Topic) -> Found {
     }
 }
 
-/// The one that counts of those that declare the same topic, unless it is this one: the one that has the topic, else the
-/// oldest. Of two of the same second the smaller UID counts as older.
+/// Returns another Topic that declares the same topic and takes precedence. The one bound to the
+/// topic wins, then the oldest, then the one with the smaller UID.
 pub(super) fn rival<'a>(topic: &Topic, all: impl Iterator<Item = &'a Topic>) -> Option<String> {
     let rank = |topic: &Topic| {
         let created = topic.creation_timestamp().map(|time| time.0);

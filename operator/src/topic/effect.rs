@@ -1,5 +1,5 @@
-//! What a change will do to records, said before it is asked for. From then on the change is conditional on the revision
-//! that was looked at: what was said is what is done.
+//! Announces the effect of a change on stored records before the change is requested. The request
+//! is conditional on the revision that was read, so the announced effect is the one that occurs.
 
 use headwater_crds::Topic;
 use headwater_proto::v1;
@@ -12,29 +12,29 @@ use crate::events;
 /// The event's reason.
 const REASON: &str = "RetentionChanges";
 
-/// Amounts as a resource has them.
+/// Formats durations and sizes as in a resource spec.
 const UNITS: Units = Units {
     time: show_time,
     size,
 };
 
-/// What will happen.
+/// The announcement of a change's effect.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Told {
-    /// In words.
     pub(super) note: String,
-    /// Whether somebody should look: it takes room, or records.
+    /// Whether to publish a warning, because the change uses disk space or deletes records.
     pub(super) warns: bool,
 }
 
-/// Whether a change of these paths may have an effect that is to be told.
+/// Returns whether changing these paths may have an effect to announce.
 pub(super) fn is_possible(paths: &[String]) -> bool {
     paths
         .iter()
         .any(|path| KEEPING_PATHS.contains(&path.as_str()))
 }
 
-/// What going from one to the other does, both with the defaults that are in force; `None` if it does nothing.
+/// Describes the effect of changing the effective config from `before` to `after`, or returns
+/// `None` if there is none.
 pub(super) fn told(
     before: &v1::TopicConfig,
     after: &v1::TopicConfig,
@@ -53,7 +53,7 @@ pub(super) fn told(
 }
 
 impl Told {
-    /// Tells it to who looks at the resource.
+    /// Publishes the notice as an event on the Topic.
     pub(super) async fn publish(self, context: &Context, topic: &Topic) {
         match self.warns {
             true => events::warning(context, topic, REASON, self.note).await,

@@ -1,4 +1,4 @@
-//! The loop of Topics: dereference, validate, plan, apply, status.
+//! The Topic controller: dereference, validate, plan, apply, update the status.
 
 mod delete;
 mod dereference;
@@ -32,27 +32,28 @@ use crate::brokers::BrokerError;
 use crate::context::{Context, Declared};
 use crate::{RECONCILE_TIMEOUT, apply, events, until};
 
-/// Topics that are looked at together.
+/// Maximum number of Topics reconciled concurrently.
 const CONCURRENCY: u16 = 16;
-/// How soon to look again at what comes by itself, such as a broker that does not answer.
+/// Requeue delay for transient problems, such as an unreachable broker.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// How long a new Topic is left to the operator of its Cluster, before one that is not says that there is none.
+/// Time for which an operator leaves a new Topic of an unmanaged Cluster to other operators, before
+/// reporting that no operator manages it.
 const ELSEWHERE_WAIT: SignedDuration = SignedDuration::from_secs(15);
-/// How soon to ask again for what the cluster has refused.
+/// Requeue delay after the cluster rejected a request.
 const REFUSED_RETRY_AFTER: Duration = Duration::from_secs(60);
 
-/// Why a reconciliation ended early.
+/// An error that ends a reconciliation early.
 #[derive(Debug, thiserror::Error)]
 enum Error {
-    /// The API server refused or did not answer.
-    #[error("the API server: {0}")]
+    /// The API server rejected a request or did not respond.
+    #[error("API server request failed: {0}")]
     Kubernetes(#[from] kube::Error),
-    /// Something did not answer.
-    #[error("not done within {} s", RECONCILE_TIMEOUT.as_secs())]
+    /// The reconciliation exceeded its timeout.
+    #[error("reconciliation timed out after {} s", RECONCILE_TIMEOUT.as_secs())]
     Slow,
 }
 
-/// Runs until stopped.
+/// Runs the controller until stopped.
 pub(crate) async fn run(
     context: Arc<Context>,
     woken: UnboundedReceiver<ObjectRef<Topic>>,
@@ -75,7 +76,7 @@ pub(crate) async fn run(
 }
 
 fn retry(topic: Arc<Topic>, error: &Error, _: Arc<Context>) -> Action {
-    tracing::warn!(topic = topic.full_name(), %error, "will try again");
+    tracing::warn!(topic = topic.full_name(), %error, "reconciliation failed; retrying");
     Action::requeue(RETRY_AFTER)
 }
 
@@ -84,7 +85,7 @@ async fn reconcile(topic: Arc<Topic>, context: Arc<Context>) -> Result<Action, E
     let once = tokio::time::timeout(RECONCILE_TIMEOUT, reconcile_once(&topic, &context));
     let result = once.await.unwrap_or(Err(Error::Slow));
     if let Err(error) = &result {
-        // If not even that can be said, the log has it.
+        // If the status update fails too, the error is still logged.
         drop(tokio::time::timeout(RETRY_AFTER, tell(&topic, &context, error)).await);
     }
     context
@@ -93,7 +94,7 @@ async fn reconcile(topic: Arc<Topic>, context: Arc<Context>) -> Result<Action, E
     result
 }
 
-/// Says in the status why a reconciliation ended early.
+/// Writes the error that ended a reconciliation to the status.
 async fn tell(topic: &Topic, context: &Context, error: &Error) -> Result<(), Error> {
     let api = api(topic, context);
     let Some(topic) = apply::present(&api, topic).await? else {
@@ -117,7 +118,7 @@ async fn reconcile_once(seen: &Topic, context: &Context) -> Result<Action, Error
     let api = api(seen, context);
     let found = dereference::dereference(context, seen);
     if found.is_early() {
-        // What there is to say comes when the Clusters were listed and looked at.
+        // Wait until the Clusters have been listed and observed.
         return Ok(Action::requeue(RETRY_AFTER));
     }
     let Some(topic) = &apply::present(&api, seen).await? else {
@@ -154,29 +155,29 @@ async fn reconcile_once(seen: &Topic, context: &Context) -> Result<Action, Error
         events::warning(context, topic, reason.as_str(), message.clone()).await;
     }
     Ok(match verdict {
-        // The other resource may have gone, and nothing tells.
+        // The conflicting resource may be deleted without triggering an event here.
         Verdict::Reconciling { .. }
         | Verdict::Stalled {
             reason: Reason::Conflict,
             ..
         } => Action::requeue(RETRY_AFTER),
-        // A full disk or a limit that was met may have passed, and nothing tells.
+        // A full disk or an exceeded limit may clear without triggering an event.
         Verdict::Stalled {
             reason: Reason::Refused,
             ..
         } => Action::requeue(REFUSED_RETRY_AFTER),
-        // A change of the resource, of its Cluster or of the topic comes as an event.
+        // Changes to the resource, its Cluster or the topic trigger a reconciliation.
         Verdict::Ready { .. } | Verdict::Stalled { .. } => Action::await_change(),
     })
 }
 
-/// Whether the operator of its Cluster may not have seen it yet.
+/// Returns whether the Topic is so new that its Cluster's operator may not have seen it yet.
 fn is_new(topic: &Topic) -> bool {
     let created = topic.creation_timestamp();
     created.is_some_and(|created| Timestamp::now().duration_since(created.0) < ELSEWHERE_WAIT)
 }
 
-/// Brings the topic to what the resource asks, and says what it is then.
+/// Reconciles the topic with the spec and returns its resulting state.
 async fn converge(
     context: &Context,
     topic: &Topic,
@@ -207,7 +208,7 @@ async fn converge(
         Step::Create(wanted) => {
             let created = brokers.create_topic(at, wanted).await?;
             let note = format!(
-                "topic {} with {}",
+                "created topic {} with {}",
                 created.name,
                 status::partitions(created.partitions as usize)
             );
@@ -215,7 +216,7 @@ async fn converge(
                 None => events::normal(context, topic, "TopicCreated", note).await,
                 Some(old) => {
                     let note =
-                        format!("{note}; the one before, {old}, was deleted with its records");
+                        format!("{note}; the previous topic, {old}, was deleted with its records");
                     events::warning(context, topic, "TopicMadeAgain", note).await;
                 }
             }
@@ -240,7 +241,8 @@ async fn converge(
             });
             let reason = match had {
                 None => "TopicAdopted",
-                // The resource is as it was when the topic was as it says: somebody went past it.
+                // The spec has not changed since it was last applied, so the topic was modified
+                // outside Kubernetes.
                 Some(_) if was_so => "DriftRepaired",
                 Some(_) => "TopicChanged",
             };
@@ -259,13 +261,13 @@ async fn converge(
     })
 }
 
-/// What a broker's answer means for the resource.
+/// Converts a broker error to the resource's conditions.
 fn failed(error: &BrokerError) -> Verdict {
     match error {
-        // The Cluster resource has enough of them.
+        // Validation has confirmed that the Cluster resource has enough brokers.
         _ if error.is(BrokerReason::NotEnoughBrokers) => Verdict::Reconciling {
             reason: Reason::ClusterNotReady,
-            message: "waits for more brokers to join the cluster".to_owned(),
+            message: "waiting for more brokers to join the cluster".to_owned(),
         },
         BrokerError::Unreachable(_) | BrokerError::Stale(_) => Verdict::Reconciling {
             reason: Reason::ClusterNotReady,

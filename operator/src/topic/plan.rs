@@ -1,30 +1,29 @@
-//! From what shall be and what is to what to do. Pure.
+//! Pure comparison of the desired and actual topic, which yields the action to take.
 
 use headwater_proto::v1;
 use headwater_settings::TOPIC_SETTINGS;
 
 use super::validate::ValidTopic;
 
-/// What to do.
+/// The action to take on a topic.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Step {
-    /// It is as it shall be.
+    /// The topic is up to date.
     Nothing(v1::Topic),
-    /// Create it.
     Create(v1::Topic),
-    /// Change it, if it is still what was looked at.
+    /// Update the topic, unless it has changed since it was read.
     Update {
-        /// With the revision that was looked at.
+        /// The desired topic, with the revision that was read.
         wanted: v1::Topic,
-        /// What changes.
+        /// The update mask.
         paths: Vec<String>,
-        /// The same for people.
+        /// Human-readable summary of the changes.
         summary: String,
     },
 }
 
-/// Compares. Fewer partitions than there are is asked for too: the cluster refuses it in its own
-/// words.
+/// Compares the desired and actual topic. A lower partition count is requested too, so that the
+/// cluster's own error is reported.
 pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
     let Some(actual) = actual else {
         return Step::Create(v1::Topic {

@@ -1,14 +1,16 @@
-//! Changes of the replication factor and of the minimum in sync: the plan, and when each is safe. Pure.
+//! Pure planning of changes to the replication factor and the minimum ISR size, including when each
+//! is safe to apply.
 
 use headwater_crds::ReplicationPlan;
 use headwater_proto::v1;
 
 use super::validate::ValidTopic;
 
-/// What the estimate of a plan assumes.
+/// Copy rate assumed for a plan's time estimate.
 const COPIED_BYTES_PER_MINUTE: u64 = 60 * (50 << 20);
 
-/// The part of the resource that may be asked for now. `shown` is the plan in its status.
+/// Returns the part of the spec that is safe to request now, given the plan published in the
+/// status.
 pub(super) fn due(
     valid: &ValidTopic,
     actual: &v1::Topic,
@@ -31,12 +33,14 @@ pub(super) fn due(
             .unwrap_or(actual.replication_factor),
     );
     let mut due = valid.clone();
-    // No data moves before its plan is shown, and no replica goes while a partition lacks some.
+    // No data moves before its plan is published, and no replica is removed while a partition is
+    // below its minimum ISR size.
     let is_shown = shown.is_some_and(|plan| plan.requested && (plan.from, plan.to) == (from, to));
     if from != to && !is_shown || to < from && in_sync < minimum {
         due.replication_factor = None;
     }
-    // A higher minimum would refuse writes until the new replicas have caught up. One above the factor is the cluster's to refuse.
+    // A higher minimum would reject writes until the new replicas have caught up. A minimum above
+    // the replication factor is passed on for the cluster to reject.
     let asked = valid.config.min_in_sync_replicas();
     if asked > minimum.max(in_sync) && asked <= to {
         due.config.min_in_sync_replicas = actual.config.unwrap_or_default().min_in_sync_replicas;
@@ -44,7 +48,8 @@ pub(super) fn due(
     due
 }
 
-/// The plan for the status. One that is shown keeps its figures, so that traffic writes no status.
+/// Returns the plan for the status. A published plan keeps its estimates, so that traffic causes no
+/// status writes.
 pub(super) fn plan(
     valid: &ValidTopic,
     actual: &v1::Topic,
@@ -83,7 +88,7 @@ pub(super) fn plan(
 
 fn risk(from: i32, to: i32) -> String {
     match to {
-        _ if from < to => "copying takes disk space and bandwidth; no replica is removed".to_owned(),
+        _ if from < to => "copying uses disk space and bandwidth; no replica is removed".to_owned(),
         1 => "replicas are deleted; afterwards each restart pauses partitions, and one lost volume loses records".to_owned(),
         _ => format!("replicas are deleted; afterwards {to} lost volumes lose records"),
     }

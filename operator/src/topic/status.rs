@@ -1,4 +1,4 @@
-//! What a Topic's status says. Pure; holds nothing that moves with traffic.
+//! Pure functions that compute a Topic's status. It has no fields that change with traffic.
 
 use headwater_crds::{
     EffectiveTopic, ProblemPartition, Reason, ReplicationPlan, Topic, TopicStatus, Verdict,
@@ -8,21 +8,21 @@ use headwater_proto::v1;
 use headwater_settings::{show_size, show_time};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
-/// Problem partitions that a status names.
+/// Maximum number of problem partitions in a status.
 const PROBLEMS_MAX: usize = 16;
 /// Topics with more partitions do not list their leaders.
 const LEADERS_MAX: usize = 64;
 
-/// What the cluster says of a topic.
+/// The state of a topic as the cluster reports it.
 pub(super) struct Facts {
     pub(super) topic: v1::Topic,
     pub(super) partitions: Vec<v1::Partition>,
     pub(super) plan: Option<ReplicationPlan>,
-    /// A part of the resource was not asked for yet.
+    /// Part of the spec has not been requested yet.
     pub(super) is_deferred: bool,
 }
 
-/// What is wrong with a partition, if anything.
+/// Returns the problem with a partition, if any.
 fn problem(partition: &v1::Partition) -> Option<ProblemPartition> {
     let problem = if partition.leader < 0 {
         "has no leader".to_owned()
@@ -44,7 +44,7 @@ pub(super) fn partitions(count: usize) -> String {
     format!("{count} partition{plural}")
 }
 
-/// How it stands with a topic that is as the resource asks.
+/// Determines the conditions of a topic whose spec has been applied.
 pub(super) fn verdict(facts: &Facts) -> Verdict {
     let bad = facts.partitions.iter().filter_map(problem).count();
     let all = facts.partitions.len();
@@ -58,14 +58,16 @@ pub(super) fn verdict(facts: &Facts) -> Verdict {
         return Verdict::Reconciling {
             reason: Reason::Replicating,
             message: format!(
-                "the replication factor changes from {from} to {to}, see status.plan and status.problemPartitions"
+                "changing the replication factor from {from} to {to}, see status.plan and \
+                 status.problemPartitions"
             ),
         };
     }
     if bad == 0 && facts.is_deferred {
         return Verdict::Reconciling {
             reason: Reason::Replicating,
-            message: "spec.minInSyncReplicas is applied once each partition has that many"
+            message: "spec.minInSyncReplicas will be applied once each partition has that many \
+                 in-sync replicas"
                 .to_owned(),
         };
     }
@@ -93,7 +95,8 @@ pub(super) fn verdict(facts: &Facts) -> Verdict {
     }
 }
 
-/// The status after a verdict. Without facts what was known stays.
+/// Returns the new status. Without a topic state, only the conditions and the observed generation
+/// change.
 pub(super) fn status(
     old: &TopicStatus,
     topic: &Topic,
@@ -150,25 +153,25 @@ fn effective(topic: &v1::Topic) -> EffectiveTopic {
         durability: word(config.durability().as_str_name(), "DURABILITY_"),
         compression: word(config.compression().as_str_name(), "COMPRESSION_"),
         max_message_bytes: bytes(config.message_bytes_max().into()),
-        // Absent from brokers that know no tier.
+        // Unset for brokers that predate tiered storage.
         tiering: config.tiering,
         local_retention_time: config.local_retention_ms.map(time),
         local_retention_size: config.local_retention_bytes.map(bytes),
     }
 }
 
-/// Bytes as Kubernetes writes them: `64Mi`.
+/// Formats bytes as a Kubernetes quantity, such as `64Mi`.
 pub(super) fn size(bytes: u64) -> String {
     show_size(bytes).trim_end_matches('B').to_owned()
 }
 
-/// `DURABILITY_FSYNC` as people write it.
+/// Converts a protobuf enum name such as `DURABILITY_FSYNC` to its spelling in the spec.
 fn word(name: &str, prefix: &str) -> String {
     name.trim_start_matches(prefix).to_ascii_lowercase()
 }
 
-/// Whether a status says something that only an operator of the Topic's Cluster can have said. One
-/// that does not look after the Cluster leaves it alone.
+/// Returns whether the status can only have been written by the operator that manages the Topic's
+/// Cluster. Other operators leave such a Topic alone.
 pub(super) fn is_of_another_operator(status: &TopicStatus) -> bool {
     ready_reason(&status.conditions)
         .is_some_and(|reason| reason != Reason::ClusterNotOperated.as_str())

@@ -1,4 +1,4 @@
-//! Topics in, requests and conditions out.
+//! Tests of the requests and conditions derived from Topics.
 
 mod effects;
 mod refusals;
@@ -166,7 +166,7 @@ fn what_cannot_be_asked_for_says_what_to_change() {
         brokers: Whereabouts::Nowhere,
         ..found()
     };
-    check("", &starting, Reason::ClusterNotReady, "does not serve yet");
+    check("", &starting, Reason::ClusterNotReady, "is not serving yet");
 }
 
 fn actual(config: v1::TopicConfig) -> v1::Topic {
@@ -201,7 +201,7 @@ fn only_what_differs_is_changed_and_only_if_nobody_was_faster() {
         summary,
     } = plan(&valid, Some(is))
     else {
-        panic!("a change is due");
+        panic!("expected an update");
     };
     assert_eq!(
         paths,
@@ -221,7 +221,7 @@ fn tiering_is_changed_by_name_and_returns_to_the_default() {
     let summary = |spec: &str, is: v1::TopicConfig| {
         let step = plan(&valid(spec), Some(actual(is)));
         let Step::Update { paths, summary, .. } = step else {
-            panic!("a change is due");
+            panic!("expected an update");
         };
         assert_eq!(paths, ["config.tiering", "config.local_retention_ms"]);
         summary
@@ -424,7 +424,7 @@ fn what_another_operator_has_said_is_left_alone() {
     assert!(said(Reason::Refused) && said(Reason::ClusterNotFound));
     assert!(
         !said(Reason::ClusterNotOperated),
-        "that one may be our own word"
+        "this operator may have written that reason"
     );
     assert!(!status::is_of_another_operator(&TopicStatus::default()));
 }

@@ -1,4 +1,4 @@
-//! All the judgement that needs no broker: what the resource asks for, as the cluster says it.
+//! Validates a Topic without contacting a broker, and converts its spec to the cluster's types.
 
 use headwater_core::limits::REPLICATION_FACTOR_DEFAULT;
 use headwater_core::names::TopicName;
@@ -9,25 +9,26 @@ use super::dereference::Found;
 use crate::brokers::BrokerEndpoint;
 use crate::context::Declared;
 
-/// A topic that can be asked for.
+/// A validated topic, ready to be requested.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct ValidTopic {
-    /// Where to ask for it.
+    /// The broker to send requests to.
     pub(super) endpoint: BrokerEndpoint,
     /// `namespace/name`.
     pub(super) name: String,
     pub(super) partitions: i32,
-    /// Only if the resource says it.
+    /// Set only if the spec sets it.
     pub(super) replication_factor: Option<i32>,
-    /// What a new topic gets otherwise, by the brokers that the Cluster resource asks for. They may not all have joined.
+    /// The default for a new topic, based on the Cluster's desired broker count. Not all of those
+    /// brokers may have joined.
     pub(super) replication_factor_default: i32,
-    /// All of it: what is absent shall have the default.
+    /// The complete configuration. Unset fields are reset to their defaults.
     pub(super) config: v1::TopicConfig,
     /// Whether the cluster has a tier.
     pub(super) has_tier: bool,
 }
 
-/// Why it cannot be asked for.
+/// The reason that a Topic cannot be applied.
 #[derive(Debug, PartialEq)]
 pub(super) struct Refusal(pub(super) Verdict);
 
@@ -39,7 +40,7 @@ fn waits(reason: Reason, message: String) -> Refusal {
     Refusal(Verdict::Reconciling { reason, message })
 }
 
-/// Judges a Topic with what it refers to.
+/// Validates a Topic against the objects that it refers to.
 pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refusal> {
     let spec = &topic.spec;
     let (cluster_namespace, cluster_name) = topic.cluster();
@@ -59,7 +60,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
         }
         Declared::NotOperated => {
             let message = format!(
-                "no operator looks after Clusters in namespace {cluster_namespace}; add it to \
+                "no operator manages Clusters in namespace {cluster_namespace}; add it to \
                  clusterNamespaces in the chart's values, or {another} spec.clusterRef.namespace"
             );
             return Err(stalled(Reason::ClusterNotOperated, message));
@@ -67,14 +68,15 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
     };
     if !cluster.spec.takes_topics_of(own, cluster_namespace) {
         let message = format!(
-            "Cluster {cluster_name} does not take topics of namespace {own}; add it to \
+            "Cluster {cluster_name} does not accept Topics from namespace {own}; add it to \
              spec.topicNamespaces of the Cluster"
         );
         return Err(stalled(Reason::NamespaceNotAllowed, message));
     }
     if let Some(rival) = &found.rival {
         let message = format!(
-            "Topic {rival} declares {} already; delete one of the two, or {another} spec.topicName",
+            "Topic {rival} already declares {}; delete one of the two, or {another} \
+             spec.topicName",
             topic.full_name()
         );
         return Err(stalled(Reason::Conflict, message));
@@ -82,7 +84,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
     let invalid = |message: String| stalled(Reason::InvalidSpec, message);
     let name = TopicName::parse(&topic.full_name(), own)
         .map_err(|error| invalid(format!("spec.topicName: {error}; set another topicName")))?;
-    // A scale-in may be refused or cancelled.
+    // A scale-in may be rejected or cancelled, so count the running brokers too.
     let running = cluster.status.as_ref().map_or(0, |status| status.replicas);
     let brokers = cluster.spec.replicas.max(running);
     let s = if brokers == 1 { "" } else { "s" };
@@ -100,13 +102,13 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
     }
     let config = config(topic).map_err(invalid)?;
     if cluster.spec.paused {
-        let message = format!("Cluster {cluster_name} is paused: unset its spec.paused to go on");
+        let message = format!("Cluster {cluster_name} is paused: unset its spec.paused to resume");
         return Err(stalled(Reason::Paused, message));
     }
     let Some(endpoint) = found.brokers.endpoint() else {
         let message = format!(
-            "Cluster {cluster_name} does not serve yet; `kubectl get clusters.headwater.dev \
-             {cluster_name} -n {cluster_namespace} -o wide` says why"
+            "Cluster {cluster_name} is not serving yet; `kubectl get clusters.headwater.dev \
+             {cluster_name} -n {cluster_namespace} -o wide` shows why"
         );
         return Err(waits(Reason::ClusterNotReady, message));
     };
@@ -121,7 +123,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
     })
 }
 
-/// The settings, as the wire has them. The cluster judges the ranges itself.
+/// Converts the settings to their wire form. The cluster validates their ranges.
 fn config(topic: &Topic) -> Result<v1::TopicConfig, String> {
     let mut config = v1::TopicConfig::default();
     for (setting, text) in given_settings(&topic.spec) {

@@ -1,11 +1,11 @@
-//! What clients are told to be served.
+//! The APIs and versions advertised to clients.
 
 use crate::messages::api_versions::{ApiVersion, ApiVersionsResponse};
 use crate::{ApiKey, ErrorCode};
 
 impl ApiVersionsResponse {
-    /// The answer to a client that asks in this version: everything that is served. If the version itself is not, the
-    /// client learns which ones are, and asks again.
+    /// Builds the response to a request of this version, listing all supported APIs. If the version
+    /// is unsupported, lists the supported `ApiVersions` versions so that the client can retry.
     pub fn to(version: i16) -> ApiVersionsResponse {
         if ApiKey::ApiVersions.versions().contains(&version) {
             return ApiVersionsResponse {
@@ -26,7 +26,8 @@ fn announced(api: ApiKey) -> ApiVersion {
     ApiVersion {
         api_key: api as i16,
         min_version: match api {
-            // librdkafka before 2.11.1 stops compressing if it does not see the oldest ones. It never asks for them.
+            // librdkafka before 2.11.1 disables compression unless the oldest versions are
+            // advertised. It never uses them.
             ApiKey::Produce => 0,
             _ => *versions.start(),
         },

@@ -1,7 +1,8 @@
-//! What consumers of a group tell each other through the broker, which passes it on as it is.
+//! The consumer protocol: messages that group members exchange through the broker, which treats
+//! them as opaque.
 //!
-//! Whoever looks at a group wants to know what its members subscribe to and who reads what, so both can be read here.
-//! An assignment can be written, too: for a consumer of another protocol that is shown to Kafka's tools.
+//! Describing a group needs its subscriptions and assignments, so both can be decoded here. An
+//! assignment can also be encoded, to present a consumer of another protocol to Kafka's tools.
 
 use bytes::Bytes;
 
@@ -12,7 +13,7 @@ use crate::reader::Reader;
 use crate::wire::{Field, Wire, read};
 use crate::writer::Writer;
 
-/// The newest version that is known. Later ones only add to it.
+/// The newest known version. Later versions only append fields.
 const VERSION_MAX: i16 = 3;
 
 impl ConsumerProtocolSubscription {
@@ -23,12 +24,12 @@ impl ConsumerProtocolSubscription {
 }
 
 impl ConsumerProtocolAssignment {
-    /// Reads what the leader of a `consumer` group has assigned to a member.
+    /// Decodes a member's assignment from the leader of a `consumer` group.
     pub fn read(assignment: Bytes) -> Result<ConsumerProtocolAssignment, CodecError> {
         read_versioned(assignment)
     }
 
-    /// The bytes that every consumer can read.
+    /// Encodes the assignment in version 0, which every consumer can read.
     pub fn write(mut self) -> Result<Bytes, CodecError> {
         let version = 0;
         let mut writer = Writer::new(version, false);
@@ -39,7 +40,7 @@ impl ConsumerProtocolAssignment {
     }
 }
 
-/// The version stands before the message.
+/// Decodes a message that is prefixed with its version.
 fn read_versioned<T: Field + Default>(bytes: Bytes) -> Result<T, CodecError> {
     let mut reader = Reader::new(bytes);
     let version: i16 = read(&mut reader)?;
@@ -50,7 +51,7 @@ fn read_versioned<T: Field + Default>(bytes: Bytes) -> Result<T, CodecError> {
 #[cfg(test)]
 mod tests {
     use bytes::{BufMut as _, BytesMut};
-    use kafka_protocol::messages as theirs;
+    use kafka_protocol::messages as reference;
     use kafka_protocol::protocol::{Decodable as _, Encodable as _, StrBytes};
 
     use super::*;
@@ -58,7 +59,7 @@ mod tests {
 
     #[test]
     fn subscriptions_of_all_versions_are_read_and_later_ones_as_the_last_known() {
-        let subscription = theirs::ConsumerProtocolSubscription::default()
+        let subscription = reference::ConsumerProtocolSubscription::default()
             .with_topics(vec![StrBytes::from_static_str("orders")]);
         for version in [0, 1, 2, 3, 9] {
             let mut bytes = BytesMut::new();
@@ -66,7 +67,7 @@ mod tests {
             let known = version.min(VERSION_MAX);
             subscription.encode(&mut bytes, known).expect("it encodes");
             bytes.put_slice(b"what is new");
-            let read = ConsumerProtocolSubscription::read(bytes.freeze()).expect("it is sound");
+            let read = ConsumerProtocolSubscription::read(bytes.freeze()).expect("it decodes");
             assert_eq!(read.topics, ["orders"], "version {version}");
         }
     }
@@ -86,7 +87,7 @@ mod tests {
             Ok(assignment)
         );
         assert_eq!(bytes.split_to(2)[..], [0, 0]);
-        let read = theirs::ConsumerProtocolAssignment::decode(&mut bytes, 0).expect("it decodes");
+        let read = reference::ConsumerProtocolAssignment::decode(&mut bytes, 0).expect("it decodes");
         assert_eq!(read.assigned_partitions[0].partitions, [1, 4]);
     }
 }

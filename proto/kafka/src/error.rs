@@ -1,75 +1,67 @@
-//! Why bytes are no request, or an answer cannot be written.
+//! Errors of decoding requests and encoding responses.
 
 use crate::ApiKey;
 
-/// Why a frame is not a request that is served. The connection cannot go on after it.
+/// A frame that is not a supported request. The connection must be closed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// An API that is not served. Clients know from the answer to `ApiVersions` which are.
-    #[error("API {key} (version {version}) is not served")]
+    /// An unsupported API. Clients learn the supported ones from the `ApiVersions` response.
+    #[error("API {key} (version {version}) is not supported")]
     UnknownApi {
-        /// Kafka's number of the API.
         key: i16,
-        /// The version asked for.
         version: i16,
     },
-    /// A version that is not served.
-    #[error("{api:?} is served in versions {} to {}, not in {version}", .api.versions().start(), .api.versions().end())]
+    /// An unsupported version of a supported API.
+    #[error("{api:?} is supported in versions {} to {}, not in {version}", .api.versions().start(), .api.versions().end())]
     UnsupportedVersion {
-        /// The API.
         api: ApiKey,
-        /// The version asked for.
         version: i16,
     },
-    /// The bytes before the message itself are not a request's.
+    /// The request header is malformed.
     #[error("request header: {0}")]
     Header(CodecError),
-    /// The message is not what its API and version say.
+    /// The body does not match the schema of its API and version.
     #[error("{api:?} request, version {version}: {error}")]
     Malformed {
-        /// The API.
         api: ApiKey,
-        /// The version.
         version: i16,
-        /// What is wrong with it.
         error: CodecError,
     },
 }
 
-/// Why a message cannot be read or written.
+/// An error in decoding or encoding a message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{field} at byte {position}: {problem}")]
 pub struct CodecError {
     /// The path to the field, as in `topics.partitions.partition_index`.
     pub field: String,
-    /// How many bytes were read or written before it.
+    /// Number of bytes read or written before the error.
     pub position: usize,
-    /// What is wrong.
     pub problem: Problem,
 }
 
-/// What is wrong with a field.
+/// The problem with a field.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Problem {
     /// The frame ends too early.
     #[error("{needed} bytes are needed and {left} left")]
     Cut {
-        /// Bytes that the field takes.
+        /// Size of the field.
         needed: usize,
-        /// Bytes that are there.
+        /// Bytes remaining in the frame.
         left: usize,
     },
-    /// A list is longer than what is left of the frame.
+    /// A list has more elements than the rest of the frame can hold.
     #[error("a list of {count} elements has {left} bytes left")]
     Count {
-        /// Elements by the list's own count.
+        /// The declared element count.
         count: usize,
-        /// Bytes that are there.
+        /// Bytes remaining in the frame.
         left: usize,
     },
-    /// Lists with too little in them.
+    /// The decoded lists would use too much memory for the size of the frame.
     #[error(
         "the lists of the message take more than the {max} bytes of memory that its size allows"
     )]
@@ -77,7 +69,7 @@ pub enum Problem {
         /// The limit, see [`limits`](crate::limits).
         max: usize,
     },
-    /// A string or bytes beyond what their length field can say.
+    /// A string or byte array is too long for its length field.
     #[error("{bytes} bytes are more than the {max} allowed")]
     TooLong {
         /// Bytes of the value.
@@ -85,19 +77,19 @@ pub enum Problem {
         /// The limit.
         max: usize,
     },
-    /// A null where there must be a value.
+    /// A non-nullable field is null.
     #[error("it is null")]
     Null,
-    /// Text in another encoding.
+    /// A string is not valid UTF-8.
     #[error("it is not UTF-8")]
     NotUtf8,
-    /// A number of variable length that does not end.
+    /// A varint is longer than 5 bytes.
     #[error("its length takes more than 5 bytes")]
     EndlessNumber,
 }
 
 impl CodecError {
-    /// Puts the name of the struct's field before the path.
+    /// Prepends the name of the enclosing field to the path.
     pub(crate) fn within(mut self, name: &str) -> CodecError {
         if !self.field.is_empty() {
             self.field.insert(0, '.');

@@ -2,7 +2,7 @@
 
 macro_rules! error_codes {
     ($($variant:ident = $code:literal, $name:ident;)*) => {
-        /// An error as answers name it. What it means to a client is up to the API that it answers.
+        /// An error code of a response. Its meaning to a client depends on the API.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
         #[repr(i16)]
         pub enum ErrorCode {
@@ -11,10 +11,10 @@ macro_rules! error_codes {
         }
 
         impl ErrorCode {
-            /// All codes, in their order.
+            /// All codes, in numeric order.
             pub const ALL: &[ErrorCode] = &[$(ErrorCode::$variant),*];
 
-            /// Kafka's name for it.
+            /// Returns Kafka's name of the code.
             pub fn name(self) -> &'static str {
                 match self {
                     $(ErrorCode::$variant => stringify!($name),)*
@@ -169,7 +169,7 @@ impl From<ErrorCode> for i16 {
 }
 
 impl ErrorCode {
-    /// Whether Kafka's own client takes it as passing, and asks again by itself.
+    /// Returns whether Kafka's Java client treats the error as retriable.
     pub fn is_retriable(self) -> bool {
         matches!(
             self,

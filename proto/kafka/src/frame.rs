@@ -1,35 +1,33 @@
-//! The first bytes of a request: how long it is, and whether it is one.
+//! Validates the first bytes of a request and returns its length.
 
 use crate::ApiKey;
 use crate::limits::PLAIN_FRAME_BYTES_MAX;
 
-/// Bytes to read before [`frame_bytes`] can judge a request: its length, its API and its version.
+/// Number of bytes that [`frame_bytes`] needs: a request's length, API key and version.
 pub const HEAD_BYTES: usize = 8;
 
-/// The shortest request is a header without a name for the client: API, version, correlation id and null.
+/// The shortest request is a header with API key, version, correlation id and a null client id.
 const FRAME_BYTES_MIN: usize = 10;
 
-/// Why the first bytes do not begin a request.
+/// The reason why the first bytes are not a valid request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
-    /// More than the limit for its API.
+    /// The request exceeds the limit for its API.
     #[error("a request of {bytes} bytes is larger than the {max} allowed (API {key})")]
     TooLarge {
-        /// Its length.
         bytes: usize,
-        /// The limit.
         max: usize,
-        /// Kafka's number of the API.
+        /// The API key.
         key: i16,
     },
-    /// Less than every request has, or a negative length.
-    #[error("a length of {length} is no request's")]
+    /// The length is negative, or shorter than a request header.
+    #[error("invalid request length {length}")]
     TooShort {
-        /// The length.
         length: i32,
     },
-    /// The client begins TLS.
-    #[error("the client speaks TLS, this port plain Kafka: set security.protocol=PLAINTEXT there")]
+    /// The client started a TLS handshake.
+    #[error("the client speaks TLS, but this port is plaintext Kafka: set \
+         security.protocol=PLAINTEXT in the client")]
     Tls,
     /// The client speaks HTTP/2, as gRPC does.
     #[error("the client speaks HTTP/2 or gRPC, this port is for Kafka clients")]
@@ -39,8 +37,8 @@ pub enum FrameError {
     Http,
 }
 
-/// How many bytes a request has behind its length, by its first bytes. A produce request has at most
-/// `produce_bytes_max`, any other [`PLAIN_FRAME_BYTES_MAX`].
+/// Returns the length of a request, excluding its length prefix. The limit is `produce_bytes_max`
+/// for a produce request and [`PLAIN_FRAME_BYTES_MAX`] for any other.
 pub fn frame_bytes(head: [u8; HEAD_BYTES], produce_bytes_max: usize) -> Result<usize, FrameError> {
     let [a, b, c, d, key @ .., _, _] = head;
     let (length, key) = (i32::from_be_bytes([a, b, c, d]), i16::from_be_bytes(key));
@@ -55,7 +53,7 @@ pub fn frame_bytes(head: [u8; HEAD_BYTES], produce_bytes_max: usize) -> Result<u
     if bytes <= max {
         return Ok(bytes);
     }
-    // What other protocols begin with reads as a length of hundreds of megabytes.
+    // The first bytes of other protocols decode as a length of hundreds of megabytes.
     Err(match &head[..4] {
         [0x16, 3, ..] => FrameError::Tls,
         b"PRI " => FrameError::Http2,
@@ -103,7 +101,7 @@ mod tests {
         assert_eq!(judge(b"GET / HT"), Err(FrameError::Http));
         assert_eq!(judge(b"POST /v1"), Err(FrameError::Http));
         assert_eq!(judge(b"PRI * HT"), Err(FrameError::Http2));
-        // The record of a TLS client hello: type, version, length; then the message.
+        // A TLS ClientHello record: type, version and length, then the message.
         assert_eq!(judge(&[0x16, 3, 1, 2, 0, 1, 0, 1]), Err(FrameError::Tls));
     }
 }

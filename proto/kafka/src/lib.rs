@@ -1,12 +1,13 @@
-//! Kafka's wire protocol: the requests that Headwater serves to Kafka clients, and its answers.
+//! Kafka's wire protocol: the requests that Headwater serves to Kafka clients, and their responses.
 //!
-//! A connection carries frames. [`frame_bytes`] judges the first bytes of one, [`Request::read`] decodes it, and
-//! [`Response::write`] encodes the answer. [`ApiKey`] is the table of what is served.
+//! A connection carries frames. [`frame_bytes`] validates the first bytes of one, [`Request::read`]
+//! decodes it, and [`Response::write`] encodes the response. [`ApiKey`] lists the supported APIs.
 //!
-//! Strings and bytes of a request are slices of its frame: whoever keeps one for long copies it, or the whole frame stays
-//! in memory. Large values of an answer, above all record batches, become parts of their own and are not copied either.
+//! The strings and bytes of a request are slices of its frame. Copy any that are kept for long, or
+//! the whole frame stays in memory. Large values in a response, especially record batches, become
+//! separate buffers and are not copied either.
 //!
-//! Foreign bytes never panic, and [`limits`] says how much memory they can take.
+//! Untrusted input never causes a panic, and [`limits`] bounds the memory that it can use.
 
 mod api_versions;
 mod consumer_protocol;

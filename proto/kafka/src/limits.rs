@@ -1,20 +1,22 @@
-//! What clients can make large, and how large.
+//! Limits on client-controlled sizes.
 
-/// Bytes of a request that carries no records. It holds the largest assignments of a group.
+/// Maximum size of a request without records. Large enough for the largest group assignments.
 pub const PLAIN_FRAME_BYTES_MAX: usize = 8 << 20;
 
-/// Bytes of a string. Kafka's bound: older versions have 16 bits for the length, with a sign.
+/// Maximum string length. Same as Kafka's: older versions encode it as a signed 16-bit number.
 pub const STRING_BYTES_MAX: usize = i16::MAX as usize;
 
-/// Memory that the lists of a decoded message take, at most, for each byte of its frame. Strings and bytes take none, for
-/// they are slices of the frame. Names of six letters, without anything else about them, take six.
+/// Maximum memory of a decoded message's lists, per byte of its frame. Strings and bytes use none,
+/// because they are slices of the frame. A list of bare six-letter names uses six.
 pub const LIST_BYTES_PER_BYTE: usize = 8;
 
-/// Memory that they take at most in a frame of any size, which is enough for 100,000 partitions. It also bounds the response.
+/// Maximum memory of the lists for any frame size, enough for 100,000 partitions. It also bounds
+/// the response.
 pub const LIST_BYTES_MAX: usize = 8 << 20;
 
-/// Memory that lists may take beyond that, for short messages with shorter names.
+/// Extra list memory allowed for any message, for short messages with shorter names.
 pub const LIST_BYTES_FREE: usize = 64 << 10;
 
-/// Values of an answer up to this size are copied into its frame, which is cheaper than a part of their own.
+/// Response values up to this size are copied into the frame, which is cheaper than a separate
+/// buffer.
 pub(crate) const COPIED_BYTES_MAX: usize = 4 << 10;

@@ -1,4 +1,4 @@
-//! Fills messages from a frame.
+//! Decodes messages from a frame.
 
 use std::mem;
 use std::ops::Range;
@@ -10,20 +10,22 @@ use crate::error::{CodecError, Problem};
 use crate::limits::{LIST_BYTES_FREE, LIST_BYTES_MAX, LIST_BYTES_PER_BYTE, STRING_BYTES_MAX};
 use crate::wire::{Tagged, Wire, read};
 
-/// Reads fields out of a frame. No length is believed before the bytes behind it are there.
+/// Decodes fields from a frame. Every length is checked against the remaining bytes before it is
+/// used.
 pub(crate) struct Reader {
     frame: Bytes,
     at: usize,
-    /// Where the frame ends, or the tagged field that is being read.
+    /// End of the frame, or of the tagged field being read.
     end: usize,
     version: i16,
     is_flexible: bool,
-    /// What is left of the memory for lists.
+    /// Remaining memory budget for lists.
     list_bytes: usize,
 }
 
 impl Reader {
-    /// Begins at the start of a frame, in the encoding that all versions of the request header share.
+    /// Starts at the beginning of a frame, in the encoding common to all versions of the request
+    /// header.
     pub(crate) fn new(frame: Bytes) -> Reader {
         Reader {
             at: 0,
@@ -35,7 +37,7 @@ impl Reader {
         }
     }
 
-    /// Goes on in the encoding of a version.
+    /// Switches to the encoding of a version.
     pub(crate) fn set_version(&mut self, version: i16, is_flexible: bool) {
         self.version = version;
         self.is_flexible = is_flexible;
@@ -55,7 +57,8 @@ impl Reader {
         Ok(start..self.at)
     }
 
-    /// A number in groups of 7 bits, the lowest first; the top bit says that more follow.
+    /// Reads an unsigned varint: 7 bits per byte, lowest first, with the top bit set if more
+    /// follow.
     fn varint(&mut self) -> Result<u32, CodecError> {
         let mut value = 0;
         for shift in [0, 7, 14, 21, 28] {
@@ -69,12 +72,12 @@ impl Reader {
         Err(self.error(Problem::EndlessNumber))
     }
 
-    /// A length in flexible versions: one more than it is, so that 0 is null.
+    /// Reads a length in flexible versions, which is encoded plus one so that 0 means null.
     fn compact_length(&mut self) -> Result<Option<usize>, CodecError> {
         Ok(self.varint()?.checked_sub(1).map(|length| length as usize))
     }
 
-    /// The length of bytes or a list.
+    /// Reads the length of a byte array or a list.
     fn length(&mut self) -> Result<Option<usize>, CodecError> {
         if self.is_flexible {
             return self.compact_length();
@@ -137,7 +140,7 @@ impl Wire for Reader {
         let Some(count) = self.length()? else {
             return Ok(None);
         };
-        // Every element takes a byte at least.
+        // Every element takes at least one byte.
         let left = self.left();
         if left < count {
             return Err(self.error(Problem::Count { count, left }));
@@ -165,7 +168,7 @@ impl Wire for Reader {
                 carried.map_err(|error| error.within(tagged.name))?;
                 self.end = end;
             }
-            // Later versions may have added to it.
+            // Skip any data that newer versions have added to the field.
             self.at = field.end;
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! From a frame to a request.
+//! Decodes a request from a frame.
 
 use bytes::Bytes;
 use bytes_utils::Str;
@@ -8,26 +8,26 @@ use crate::reader::Reader;
 use crate::wire::Wire;
 use crate::{ApiKey, Request};
 
-/// What stands before a request, and decides how it is answered.
+/// The header of a request, which also determines the encoding of its response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestHeader {
-    /// What is asked for.
     pub api: ApiKey,
-    /// In which version, and in which the answer is expected.
+    /// The API version of both the request and its response.
     pub version: i16,
-    /// The client's number for the request.
+    /// The client's id for the request, echoed in the response.
     pub correlation_id: i32,
-    /// The client's name for itself, for logs.
+    /// The client's self-reported name, for logs.
     pub client_id: Option<Str>,
 }
 
 impl Request {
-    /// Reads a frame, without its length.
+    /// Decodes a frame without its length prefix.
     ///
-    /// A client that asks for `ApiVersions` in a version that is not served has to be answered all the same, so that it
-    /// finds one: the request is then empty, and [`ApiVersionsResponse`] knows what to say.
+    /// An `ApiVersions` request of an unsupported version still needs a response, so that the
+    /// client can find a supported one. It is decoded as an empty request, and
+    /// [`ApiVersionsResponse`] builds the right response.
     ///
-    /// [`ApiVersionsResponse`]: crate::messages::api_versions::ApiVersionsResponse::to
+    /// [`ApiVersionsResponse`]: crate::messages::api_versions::ApiVersionsResponse::for_version
     pub fn read(frame: Bytes) -> Result<(RequestHeader, Request), RequestError> {
         let mut reader = Reader::new(frame);
         let header = read_header(&mut reader)?;
@@ -42,7 +42,7 @@ impl Request {
         let body = reader
             .tags(&mut [])
             .and_then(|()| Request::read_body(api, &mut reader));
-        // Bytes behind the message are left alone, as Kafka does.
+        // Ignore trailing bytes after the message, as Kafka does.
         match body {
             Ok(request) => Ok((header, request)),
             Err(error) => Err(RequestError::Malformed {
@@ -54,7 +54,7 @@ impl Request {
     }
 }
 
-/// Reads what the headers of all requests have in common. In flexible versions tagged fields follow.
+/// Decodes the header fields common to all requests. In flexible versions, tagged fields follow.
 fn read_header(wire: &mut dyn Wire) -> Result<RequestHeader, RequestError> {
     let (mut key, mut version, mut correlation_id) = (0i16, 0i16, 0i32);
     let mut client_id: Option<Str> = None;

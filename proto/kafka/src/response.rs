@@ -1,4 +1,4 @@
-//! From a response to a frame.
+//! Encodes a response into a frame.
 
 use bytes::Bytes;
 
@@ -8,16 +8,18 @@ use crate::writer::Writer;
 use crate::{ApiKey, RequestHeader, Response};
 
 impl Response {
-    /// The frame that answers a request, in parts to be sent one after the other. What the version does not have is left
-    /// out.
+    /// Encodes the response to a request as buffers to send in order. Omits fields that the
+    /// request's version does not
+    /// have.
     ///
     /// # Panics
     ///
-    /// If the response belongs to another API than the request.
+    /// If the response belongs to a different API than the request.
     pub fn write(mut self, to: &RequestHeader) -> Result<Vec<Bytes>, CodecError> {
         let (api, body) = self.body();
-        assert_eq!(api, to.api, "the answer to a request belongs to its API");
-        // Who asks for `ApiVersions` in an unknown version reads the answer in the first one.
+        assert_eq!(api, to.api, "a response must have the same API as its request");
+        // A client that requests an unknown `ApiVersions` version decodes the response as the
+        // oldest one.
         let version = match api.versions().contains(&to.version) {
             true => to.version,
             false => *api.versions().start(),
@@ -28,7 +30,7 @@ impl Response {
         let wire: &mut dyn Wire = &mut writer;
         wire.field("correlation_id", &mut to.correlation_id.clone())?;
         if api != ApiKey::ApiVersions {
-            // A client that asks for `ApiVersions` does not know yet whether the header has tagged fields.
+            // An `ApiVersions` client does not know yet whether the header has tagged fields.
             wire.tags(&mut [])?;
         }
         body.carry(wire)?;

@@ -1,4 +1,4 @@
-//! What holds for all messages, and one of them from the frame to the answer.
+//! Properties of all messages, and one full round trip from request frame to response.
 
 mod hostile;
 mod made;
@@ -11,7 +11,7 @@ use kafka_protocol::protocol::{Decodable as _, Encodable as _, StrBytes};
 use crate::messages::produce::{PartitionProduceResponse, ProduceResponse, TopicProduceResponse};
 use crate::{ApiKey, ErrorCode, Request, RequestError, RequestHeader, Response};
 
-/// A frame as another implementation's client makes it.
+/// Builds a request frame with the header encoder of the kafka-protocol crate.
 fn frame(api: ApiKey, version: i16, body: &[u8]) -> Bytes {
     let header = theirs::RequestHeader::default()
         .with_request_api_key(api as i16)
@@ -45,11 +45,11 @@ fn a_produce_request_is_read_and_answered_without_copying_its_batch() {
         .expect("it encodes");
     let frame = frame(ApiKey::Produce, 12, &body);
 
-    let (header, request) = Request::read(frame.clone()).expect("it is sound");
+    let (header, request) = Request::read(frame.clone()).expect("the request is valid");
     assert_eq!((header.version, header.correlation_id), (12, 7));
     assert_eq!(header.client_id.as_deref(), Some("console"));
     let Request::Produce(request) = request else {
-        panic!("{request:?} is no produce request");
+        panic!("{request:?} is not a produce request");
     };
     let topic = &request.topic_data[0];
     let partition = &topic.partition_data[0];
@@ -60,7 +60,7 @@ fn a_produce_request_is_read_and_answered_without_copying_its_batch() {
     let records = partition.records.as_ref().expect("there are records");
     assert!(
         frame.as_ptr_range().contains(&records.as_ptr()),
-        "they were copied"
+        "the records were copied"
     );
 
     let answer = ProduceResponse {
@@ -121,7 +121,7 @@ fn fetched_batches_are_parts_of_the_answer_and_not_copied() {
 #[test]
 fn a_client_that_is_too_new_learns_the_versions_that_are_served() {
     let (header, request) =
-        Request::read(frame(ApiKey::ApiVersions, 9, b"whatever is new")).expect("it is answered");
+        Request::read(frame(ApiKey::ApiVersions, 9, b"whatever is new")).expect("the request is accepted");
     assert_eq!(request, Request::ApiVersions(Default::default()));
     let answer = crate::messages::ApiVersionsResponse::to(header.version);
     let parts = Response::ApiVersions(answer)
@@ -166,7 +166,7 @@ fn what_is_not_served_is_refused_by_name() {
     let error = Request::read(frame(ApiKey::Produce, 2, &[])).expect_err("it is too old");
     assert_eq!(
         error.to_string(),
-        "Produce is served in versions 3 to 12, not in 2"
+        "Produce is supported in versions 3 to 12, not in 2"
     );
     let unknown = Bytes::from_static(&[0, 24, 0, 3, 0, 0, 0, 1, 0xff, 0xff]);
     let error = Request::read(unknown).expect_err("there are no transactions");
@@ -186,7 +186,7 @@ fn error_codes_have_the_numbers_that_the_kafka_protocol_crate_knows() {
     for code in ErrorCode::ALL {
         match ResponseError::try_from_code(i16::from(*code)) {
             None => assert_eq!(*code, ErrorCode::None),
-            // It is older than the latest codes.
+            // The crate predates the latest codes.
             Some(ResponseError::Unknown(_)) => {}
             Some(theirs) => {
                 assert_eq!(format!("{theirs:?}"), format!("{code:?}"));

@@ -1,5 +1,5 @@
-//! What all messages are made of. A message lists its fields once, in the order of the protocol; whether they are read or
-//! written is up to the [`Wire`] that it passes them to.
+//! The primitives of all messages. A message lists its fields once, in protocol order, and the
+//! [`Wire`] that it passes them to either reads or writes them.
 
 use std::mem;
 
@@ -9,38 +9,38 @@ use uuid::Uuid;
 
 use crate::error::{CodecError, Problem};
 
-/// Fields pass by here one after the other. A [`Reader`](crate::reader::Reader) fills them from a frame, a
-/// [`Writer`](crate::writer::Writer) leaves them as they are and writes them into one.
+/// A visitor for the fields of a message, in order. A [`Reader`](crate::reader::Reader) fills them
+/// from a frame; a [`Writer`](crate::writer::Writer) encodes them and leaves them unchanged.
 pub(crate) trait Wire {
     /// The version of the message.
     fn version(&self) -> i16;
 
-    /// The bytes of a number or a UUID.
+    /// Visits the bytes of a number or a UUID.
     fn fixed(&mut self, bytes: &mut [u8]) -> Result<(), CodecError>;
 
-    /// Text, or null.
+    /// Visits a nullable string.
     fn string(&mut self, value: &mut Option<Str>) -> Result<(), CodecError>;
 
-    /// Bytes, or null.
+    /// Visits a nullable byte array.
     fn bytes(&mut self, value: &mut Option<Bytes>) -> Result<(), CodecError>;
 
-    /// The number of elements that a list has or will have, null if there is none. An element takes so many bytes in
-    /// memory.
+    /// Visits the element count of a list, `None` for null, and returns the count to use.
+    /// `element_bytes` is an element's size in memory.
     fn count(
         &mut self,
         count: Option<usize>,
         element_bytes: usize,
     ) -> Result<Option<usize>, CodecError>;
 
-    /// The end of a struct: its tagged fields, of which those with their default are left out. Versions that are not
-    /// flexible have none.
+    /// Visits the tagged fields at the end of a struct. Those with default values are omitted. Only
+    /// flexible versions have them.
     fn tags(&mut self, known: &mut [Tagged<'_>]) -> Result<(), CodecError>;
 
-    /// An error at the present position.
+    /// Returns an error at the current position.
     fn error(&self, problem: Problem) -> CodecError;
 }
 
-/// An optional field at the end of a struct, found by its number.
+/// A tagged field: an optional field at the end of a struct, identified by its tag.
 pub(crate) struct Tagged<'a> {
     pub(crate) tag: u32,
     /// The first version that has it.
@@ -52,12 +52,12 @@ pub(crate) struct Tagged<'a> {
 
 /// A value in a message: a number, a list, a struct, or the message itself.
 pub(crate) trait Field {
-    /// Passes the value by: it is filled in, or written.
+    /// Decodes the value from `wire`, or encodes it to `wire`.
     fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError>;
 }
 
 impl dyn Wire + '_ {
-    /// Passes a struct's field by. Errors name it.
+    /// Visits a struct's field, and adds its name to any error.
     pub(crate) fn field(&mut self, name: &str, value: &mut dyn Field) -> Result<(), CodecError> {
         value.carry(self).map_err(|error| error.within(name))
     }
@@ -148,7 +148,7 @@ impl<T: Field + Default> Field for Vec<T> {
     }
 }
 
-/// Passes by what is encoded as if it could be null, and must not be.
+/// Visits a non-nullable value that uses the nullable encoding.
 fn carry_value<T: Default>(value: &mut T, wire: &mut dyn Wire) -> Result<(), CodecError>
 where
     Option<T>: Field,

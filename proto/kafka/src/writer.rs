@@ -1,4 +1,4 @@
-//! Writes messages into a frame.
+//! Encodes messages into a frame.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use bytes_utils::Str;
@@ -7,16 +7,16 @@ use crate::error::{CodecError, Problem};
 use crate::limits::{COPIED_BYTES_MAX, STRING_BYTES_MAX};
 use crate::wire::{Tagged, Wire};
 
-/// Bytes of a frame's length.
+/// Size of a frame's length prefix.
 const LENGTH_BYTES: usize = 4;
 
-/// Gathers the fields of a message. Large values are not copied: they become parts of their own.
+/// Encodes the fields of a message. Large values are not copied: they become separate buffers.
 pub(crate) struct Writer {
     version: i16,
     is_flexible: bool,
-    /// All but the large values.
+    /// Everything except the large values.
     bytes: BytesMut,
-    /// The large values, with their places in `bytes`.
+    /// The large values, with their positions in `bytes`.
     large: Vec<(usize, Bytes)>,
 }
 
@@ -30,7 +30,7 @@ impl Writer {
         }
     }
 
-    /// How much was written.
+    /// Returns the number of bytes written.
     pub(crate) fn len(&self) -> usize {
         self.bytes.len()
             + self
@@ -40,12 +40,12 @@ impl Writer {
                 .sum::<usize>()
     }
 
-    /// Keeps room for the length of a frame, which [`Writer::frame`] fills in.
+    /// Reserves space for the frame's length, which [`Writer::frame`] fills in.
     pub(crate) fn begin_frame(&mut self) {
         self.bytes.put_bytes(0, LENGTH_BYTES);
     }
 
-    /// The frame that was begun, in parts that follow each other.
+    /// Finishes the frame and returns its buffers in order.
     pub(crate) fn frame(mut self) -> Result<Vec<Bytes>, CodecError> {
         let (bytes, max) = (self.len() - LENGTH_BYTES, i32::MAX as usize);
         if bytes > max {
@@ -55,7 +55,7 @@ impl Writer {
         Ok(self.parts())
     }
 
-    /// What was written, in parts that follow each other.
+    /// Returns the written buffers in order.
     pub(crate) fn parts(self) -> Vec<Bytes> {
         let mut rest = self.bytes.freeze();
         let mut parts = Vec::with_capacity(2 * self.large.len() + 1);
@@ -79,7 +79,7 @@ impl Writer {
         self.bytes.put_u8(value as u8);
     }
 
-    /// The length of bytes or a list; -1, or 0 in flexible versions, is null.
+    /// Writes the length of a byte array or a list. Null is -1, or 0 in flexible versions.
     fn length(&mut self, length: Option<usize>) -> Result<(), CodecError> {
         let max = i32::MAX as usize;
         let bytes = length.unwrap_or_default();
@@ -149,7 +149,7 @@ impl Wire for Writer {
         let is_written = |tagged: &&mut Tagged<'_>| !tagged.is_default && tagged.since <= version;
         self.varint(known.iter_mut().filter(is_written).count() as u32);
         for tagged in known.iter_mut().filter(is_written) {
-            // Its size stands before it, so it is written apart.
+            // The field's size precedes it, so encode it separately first.
             let mut value = Writer::new(self.version, true);
             let carried = tagged.value.carry(&mut value);
             carried.map_err(|error| error.within(tagged.name))?;

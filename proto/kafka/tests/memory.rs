@@ -1,4 +1,4 @@
-//! The bound of `limits.rs` on what a request takes in memory, measured.
+//! Measures a request's memory use against the bound stated in `limits.rs`.
 
 use bytes::Bytes;
 use headwater_kafka::limits::{LIST_BYTES_FREE, LIST_BYTES_PER_BYTE};
@@ -8,13 +8,14 @@ use peak_alloc::PeakAlloc;
 #[global_allocator]
 static MEMORY: PeakAlloc = PeakAlloc;
 
-/// For the text of an error, and what the test's own threads need meanwhile.
+/// Allowance for an error's text and for the test's own threads.
 const SLACK_BYTES: usize = 4 << 10;
 
-/// Zeros, which read as empty names and lists, and a count among them that promises many.
+/// Builds a frame of zeros, which decode as empty names and lists, with one large element count at
+/// `position`.
 fn frame(api: ApiKey, place: usize, count: usize) -> Bytes {
     const FRAME_BYTES: usize = 32 << 10;
-    // Lengths of the first version are not compact. `DescribeCluster`, where they are, has no lists.
+    // The first version has no compact lengths, except in `DescribeCluster`, which has no lists.
     let version = *api.versions().start();
     let header = [0, api as u8, 0, version as u8, 0, 0, 0, 1, 0xff, 0xff];
     let mut frame = vec![0; FRAME_BYTES];
@@ -46,6 +47,6 @@ fn lists_of_nothing_take_no_more_memory_than_stated() {
     }
     assert!(
         most > 50,
-        "only {most} % of what is stated were taken: no list was met"
+        "only {most} % of the stated memory was used: no list was decoded"
     );
 }

@@ -1,5 +1,5 @@
-//! CPU time of a produced batch's validation, beside its checksum and its encoding:
-//! `cargo bench -p headwater-record --bench validate`.
+//! Measures the CPU time of validating a produced batch, compared with its checksum and its
+//! encoding: `cargo bench -p headwater-record --bench validate`.
 
 #![allow(clippy::print_stdout, reason = "the table is the result")]
 

@@ -1,4 +1,4 @@
-//! The codecs: each compresses a whole buffer and decompresses within a bound.
+//! The compression codecs. Each compresses a whole buffer, and decompresses within a size limit.
 
 use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -14,15 +14,15 @@ use crate::limits::{
 };
 use crate::{RecordError, snappy};
 
-/// How the records of a batch are compressed. The numbers are Kafka's and frozen.
+/// The compression codec of a batch's records. The numbers are Kafka's and never change.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub enum Compression {
-    /// Not at all.
+    /// No compression.
     #[default]
     None = 0,
     /// RFC 1952, level 6.
     Gzip = 1,
-    /// Snappy in the framing of Java's `SnappyOutputStream`; a bare snappy block is read, too.
+    /// Snappy in the framing of Java's `SnappyOutputStream`. A raw snappy block is also accepted.
     Snappy = 2,
     /// LZ4 frames of independent 64 KiB blocks.
     Lz4 = 3,
@@ -30,10 +30,10 @@ pub enum Compression {
     Zstd = 4,
 }
 
-/// Kafka's default and zstd's own.
+/// The default of both Kafka and zstd.
 const ZSTD_LEVEL: i32 = 3;
 
-/// The first four bytes of an LZ4 frame. Legacy and skippable frames start otherwise.
+/// The first four bytes of an LZ4 frame. Legacy and skippable frames have other magic numbers.
 const LZ4_MAGIC: [u8; 4] = 0x184D_2204_u32.to_le_bytes();
 
 const ZSTD_MAGIC: [u8; 4] = 0xFD2F_B528_u32.to_le_bytes();
@@ -42,7 +42,7 @@ const ZSTD_MAGIC: [u8; 4] = 0xFD2F_B528_u32.to_le_bytes();
 const STREAM_BUFFER_BYTES: usize = 64 * 1024;
 
 impl Compression {
-    /// The codec in the low three attribute bits, if they name one.
+    /// Returns the codec in the low three attribute bits, if it is known.
     pub(crate) fn from_bits(attributes: u16) -> Option<Compression> {
         match attributes & 0b111 {
             0 => Some(Compression::None),
@@ -54,7 +54,7 @@ impl Compression {
         }
     }
 
-    /// Appends `plain`, compressed, to `out`.
+    /// Compresses the input and appends it to `out`.
     pub(crate) fn compress(self, plain: &[u8], out: &mut Vec<u8>) -> Result<(), RecordError> {
         match self {
             Compression::None => out.write_all(plain),
@@ -69,7 +69,7 @@ impl Compression {
         })
     }
 
-    /// The decompressed bytes, at most `max` of them; see [`crate::limits`] for the memory it takes.
+    /// Decompresses to at most `max` bytes. See [`crate::limits`] for the memory used.
     pub(crate) fn decompress(self, packed: Bytes, max: usize) -> Result<Bytes, RecordError> {
         let plain = match self {
             Compression::None if packed.len() > max => None,
@@ -127,7 +127,7 @@ impl Compression {
         checked.map_err(|reason| self.damaged(reason))
     }
 
-    /// Reads to the end; `None` if that is more than `max` bytes.
+    /// Reads to the end. Returns `None` if the output exceeds `max` bytes.
     fn read_bounded(
         self,
         mut reader: impl Read,
@@ -153,7 +153,7 @@ impl Compression {
         }
     }
 
-    /// The error that compressed bytes do not hold what they should.
+    /// Builds the error for corrupt compressed data.
     pub(crate) fn damaged(self, reason: &str) -> RecordError {
         RecordError::Compressed {
             codec: self,
@@ -205,7 +205,7 @@ fn check_lz4_frame(packed: &[u8]) -> Result<(), &'static str> {
 
 fn check_zstd_window(packed: &[u8]) -> Result<(), &'static str> {
     const SINGLE_SEGMENT: u8 = 1 << 5;
-    /// The window descriptor has the exponent, less 10, above three bits of mantissa.
+    /// The window descriptor holds the exponent minus 10, above three bits of mantissa.
     const WINDOW_MAX: u8 = (ZSTD_WINDOW_LOG_MAX as u8 - 10) << 3;
     match packed.strip_prefix(&ZSTD_MAGIC) {
         Some([flags, window, ..]) if flags & SINGLE_SEGMENT == 0 && *window > WINDOW_MAX => {
@@ -238,9 +238,10 @@ fn zstd(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     encoder.finish().map(drop)
 }
 
-/// Zstd in one call per attempt: the output is the window, so that no window size in a frame, up to
-/// 128 MiB at the levels that Kafka allows, can reserve memory. Where the output does not fit, the
-/// next attempt has four times the room; `None` if `max` is not enough.
+/// Decompresses zstd in a single call per attempt. The output buffer serves as the window, so a
+/// frame's declared window (up to 128 MiB at the levels that Kafka allows) cannot reserve memory.
+/// If the output does not fit, retries with four times the capacity. Returns `None` if `max` is not
+/// enough.
 fn unzstd(packed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
     let too_small = (ZSTD_ErrorCode::ZSTD_error_dstSize_tooSmall as usize).wrapping_neg();
     let mut context = DCtx::create();
@@ -260,7 +261,7 @@ fn unzstd(packed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
     }
 }
 
-/// The content size that the frame claims, as far as its bytes make that likely.
+/// Returns the frame's declared content size, capped at a plausible compression ratio.
 fn first_zstd_room(packed: &[u8], max: usize) -> usize {
     let claimed = zstd_safe::get_frame_content_size(packed).ok().flatten();
     let Some(claimed) = claimed.and_then(|size| usize::try_from(size).ok()) else {
@@ -281,7 +282,7 @@ fn first_room(packed_len: usize, max: usize) -> usize {
 mod tests {
     use super::*;
 
-    /// The vector was made at level 22 and asks for a window of 128 MiB.
+    /// The test vector was compressed at level 22 and declares a window of 128 MiB.
     #[test]
     fn a_zstd_window_reserves_no_memory() {
         let batch = include_bytes!("../tests/vectors/large-zstd-22.batch");

@@ -1,4 +1,4 @@
-//! From bytes to batches, and from batches to records.
+//! Decodes bytes into batches, and batches into records.
 
 use bytes::Bytes;
 
@@ -6,7 +6,7 @@ use crate::header::CRC_COVERS_FROM;
 use crate::limits::{HEADER_BYTES_MIN, RECORD_BYTES_MIN};
 use crate::{BatchHeader, Header, LeaderEpoch, Offset, Record, RecordError, StoredRecord, varint};
 
-/// One whole batch whose header, length, CRC and counts were checked. Cheap to clone.
+/// A complete batch whose header, length, CRC and counts have been verified. Cheap to clone.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Batch {
     header: BatchHeader,
@@ -14,9 +14,9 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Verifies exactly one batch (trailing bytes are an error) of at most `size_max` bytes: one CRC
-    /// pass, no allocation, no decompression. That the records themselves are well-formed shows only
-    /// when they are read.
+    /// Verifies exactly one batch of at most `size_max` bytes; trailing bytes are an error. Needs
+    /// one CRC pass, and no allocation or decompression. Malformed records are detected only when
+    /// they are read.
     pub fn verify(bytes: Bytes, size_max: usize) -> Result<Batch, RecordError> {
         let header = BatchHeader::decode(&bytes)?;
         let (size, got) = (header.size_bytes, bytes.len());
@@ -42,30 +42,30 @@ impl Batch {
         Ok(Batch { header, bytes })
     }
 
-    /// A batch that was just encoded: `bytes` are known to be what `header` says.
+    /// Wraps a freshly encoded batch, whose `bytes` are known to match `header`.
     pub(crate) fn from_encoded(header: BatchHeader, bytes: Bytes) -> Batch {
         assert_eq!(header.size_bytes, bytes.len());
         Batch { header, bytes }
     }
 
-    /// Its fixed header.
+    /// Returns the decoded header.
     pub fn header(&self) -> &BatchHeader {
         &self.header
     }
 
-    /// All its bytes.
+    /// Returns the encoded batch, including the header.
     pub fn bytes(&self) -> &Bytes {
         &self.bytes
     }
 
-    /// The first 16 bytes to write in place of the batch's own: base offset, length, leader epoch.
-    /// They lie outside the CRC. The log writes this prefix followed by `bytes()[16..]`, so stamping
-    /// copies nothing.
+    /// Returns a replacement for the batch's first 16 bytes: base offset, length and leader epoch.
+    /// The CRC does not cover them. The log writes this prefix followed by `bytes()[16..]`, so
+    /// stamping copies nothing.
     pub fn stamp(&self, base_offset: Offset, leader_epoch: LeaderEpoch) -> [u8; 16] {
         self.header.context(base_offset, leader_epoch)
     }
 
-    /// Copying form of [`Batch::stamp`].
+    /// Returns a copy of the batch with [`Batch::stamp`] applied.
     pub fn stamped(&self, base_offset: Offset, leader_epoch: LeaderEpoch) -> Batch {
         let mut bytes = self.bytes.to_vec();
         let stamp = self.stamp(base_offset, leader_epoch);
@@ -81,8 +81,8 @@ impl Batch {
         }
     }
 
-    /// All records, decompressing within `decoded_bytes_max`. [`crate::limits`] says what memory
-    /// that can take; [`Batch::iter_records`] takes less.
+    /// Decodes all records, decompressing to at most `decoded_bytes_max` bytes. See
+    /// [`crate::limits`] for the memory used; [`Batch::iter_records`] uses less.
     pub fn records(&self, decoded_bytes_max: usize) -> Result<Vec<StoredRecord>, RecordError> {
         let records = self.iter_records(decoded_bytes_max)?;
         let mut all = Vec::with_capacity(records.left as usize);
@@ -92,8 +92,8 @@ impl Batch {
         Ok(all)
     }
 
-    /// The records one by one, decompressed at once within `decoded_bytes_max`. Keys and values are
-    /// slices of the batch or of the decompressed buffer.
+    /// Decompresses the batch to at most `decoded_bytes_max` bytes and returns an iterator over its
+    /// records. Keys and values are slices of the batch or of the decompressed buffer.
     pub fn iter_records(&self, decoded_bytes_max: usize) -> Result<Records, RecordError> {
         let payload = self.bytes.slice(BatchHeader::SIZE_BYTES..);
         let payload = self
@@ -114,8 +114,9 @@ impl Batch {
     }
 }
 
-/// Reads whole batches that stand end to end in `bytes` (a fetch answer, a piece of a segment): each
-/// verified. Ends at the first incomplete batch (a fetch may be cut) and behind the first error.
+/// Iterates over the concatenated batches in `bytes`, such as a fetch response or part of a
+/// segment, and verifies each. Ends at the first incomplete batch (a fetch response may be
+/// truncated), or after the first error.
 pub fn batches(bytes: Bytes) -> impl Iterator<Item = Result<Batch, RecordError>> {
     let mut rest = bytes;
     std::iter::from_fn(move || match next_batch(&mut rest) {
@@ -128,8 +129,8 @@ pub fn batches(bytes: Bytes) -> impl Iterator<Item = Result<Batch, RecordError>>
     })
 }
 
-/// Headers of the whole batches that stand end to end in `bytes`, which somebody has verified: their contents are not
-/// looked at. Ends where no header follows.
+/// Iterates over the headers of the concatenated batches in `bytes`, which must already be
+/// verified. Does not read their contents. Ends at the first position without a valid header.
 pub fn headers(bytes: &[u8]) -> impl Iterator<Item = BatchHeader> {
     let mut rest = bytes;
     std::iter::from_fn(move || {
@@ -147,7 +148,7 @@ fn next_batch(rest: &mut Bytes) -> Result<Batch, RecordError> {
     Batch::verify(rest.split_to(needed), needed)
 }
 
-/// The records of a batch in their order. Ends behind the first error.
+/// An iterator over the records of a batch. Ends after the first error.
 #[derive(Debug)]
 pub struct Records {
     header: BatchHeader,
@@ -172,7 +173,8 @@ impl Iterator for Records {
 }
 
 impl Records {
-    /// Bytes of all records of the batch, decompressed. Keys and values hold on to them.
+    /// Returns the decompressed size of all records. Any key or value keeps that whole buffer
+    /// alive.
     pub fn decoded_bytes(&self) -> usize {
         self.payload.len()
     }
@@ -204,7 +206,7 @@ impl Records {
     }
 }
 
-/// What stands behind the length of one record.
+/// The bytes of one record after its length.
 struct Body<'a> {
     payload: &'a Bytes,
     header: &'a BatchHeader,
@@ -218,7 +220,7 @@ impl Body<'_> {
         let timestamp_delta = varint::take_i64(&mut self.rest).ok_or("bad timestamp delta")?;
         let offset_delta = varint::take_i32(&mut self.rest).ok_or("bad offset delta")?;
         if u32::try_from(offset_delta) != Ok(index) {
-            return Err("its offset delta is not its place");
+            return Err("its offset delta does not match its index");
         }
         let timestamp_ms = if self.header.has_append_time() {
             self.header.max_timestamp_ms
@@ -264,7 +266,7 @@ impl Body<'_> {
     }
 }
 
-/// A length and as many bytes; `None` for length -1.
+/// Reads a length-prefixed byte string. Returns `None` for length -1.
 fn take_sized<'a>(rest: &mut &'a [u8]) -> Result<Option<&'a [u8]>, &'static str> {
     let length = varint::take_i32(rest).ok_or("bad length")?;
     if length == -1 {

@@ -1,4 +1,4 @@
-//! From records to a batch.
+//! Encodes records into a batch.
 
 use bytes::{BufMut, BytesMut};
 
@@ -9,8 +9,8 @@ use crate::{
     varint,
 };
 
-/// Builds one batch. Records are encoded as they come, behind room for the header, so that an
-/// uncompressed batch is never copied.
+/// Builds one batch. Records are encoded as they are pushed, after space reserved for the header,
+/// so an uncompressed batch is never copied.
 #[derive(Debug)]
 pub struct BatchBuilder {
     compression: Compression,
@@ -22,7 +22,7 @@ pub struct BatchBuilder {
 }
 
 impl BatchBuilder {
-    /// An empty batch.
+    /// Creates an empty batch.
     pub fn new(compression: Compression) -> BatchBuilder {
         BatchBuilder {
             compression,
@@ -34,15 +34,15 @@ impl BatchBuilder {
         }
     }
 
-    /// Marks the batch as an idempotent producer's.
+    /// Sets the identity of an idempotent producer.
     pub fn producer(mut self, producer: ProducerIdentity) -> BatchBuilder {
         self.producer = Some(producer);
         self
     }
 
-    /// Appends one record without allocating, but for growth of the buffer. Refuses what the format
-    /// cannot hold: more than [`BATCH_BYTES_MAX`] bytes, or a time too far from the first record's.
-    /// A refused record leaves the batch as it was.
+    /// Appends one record. Allocates only to grow the buffer. Fails if the batch would exceed
+    /// [`BATCH_BYTES_MAX`] bytes, or if the timestamp is too far from the first record's. The batch
+    /// is unchanged after an error.
     pub fn push(&mut self, record: &Record) -> Result<(), RecordError> {
         let timestamp_ms = record.timestamp_ms;
         if self.record_count == 0 {
@@ -85,19 +85,19 @@ impl BatchBuilder {
         self.record_count as usize
     }
 
-    /// Whether there is no record yet.
+    /// Returns whether the batch has no records.
     pub fn is_empty(&self) -> bool {
         self.record_count == 0
     }
 
-    /// Encoded bytes so far, uncompressed, header included: an upper bound for sizing decisions, but
-    /// for the few bytes by which a codec grows what it cannot shrink.
+    /// Returns the uncompressed size so far, including the header. This is an upper bound on the
+    /// final size, except for the few bytes that a codec adds to incompressible data.
     pub fn size_bytes(&self) -> usize {
         self.bytes.len()
     }
 
-    /// The finished batch with base offset 0 and leader epoch 0. Error if it is empty or its producer
-    /// identity holds negative numbers.
+    /// Returns the finished batch, with base offset 0 and leader epoch 0. Fails if it is empty or
+    /// its producer identity has negative fields.
     pub fn build(self) -> Result<Batch, RecordError> {
         let last_offset_delta = self.record_count.checked_sub(1).ok_or(RecordError::Empty)?;
         let mut header = BatchHeader {
@@ -132,19 +132,19 @@ impl BatchBuilder {
 }
 
 impl Batch {
-    /// The same records as another producer's, or with another sequence: one copy and one CRC pass.
-    /// Panics if the identity holds negative numbers.
+    /// Returns a copy with another producer identity or sequence. Needs one copy and one CRC pass.
+    /// Panics if the identity has negative fields.
     pub fn produced_by(&self, producer: ProducerIdentity) -> Batch {
         let mut header = *self.header();
         header.producer = Some(producer);
         let mut bytes = self.bytes().to_vec();
-        seal(&mut header, &mut bytes).expect("the size is as before and the identity is whole");
+        seal(&mut header, &mut bytes).expect("the size is unchanged and the identity is valid");
         Batch::from_encoded(header, bytes.into())
     }
 }
 
-/// Fills size and CRC into `header` and writes it to the front of `bytes`. Error if the batch is
-/// larger than the format allows or its producer identity incomplete.
+/// Sets the size and CRC in `header` and writes it to the front of `bytes`. Fails if the batch is
+/// larger than the format allows or its producer identity is invalid.
 fn seal(header: &mut BatchHeader, bytes: &mut [u8]) -> Result<(), RecordError> {
     if let Some(producer) = header.producer {
         producer.check(header.attributes)?;

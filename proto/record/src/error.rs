@@ -1,39 +1,39 @@
-//! Why bytes are not a batch, or records do not make one.
+//! Errors of decoding and building batches.
 
 use crate::Compression;
 
-/// Why bytes are not a batch, or records do not make one. None of them goes away by trying again.
+/// An error in decoding or building a batch. None of these is retriable.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RecordError {
-    /// There are fewer bytes than the batch, or its fixed header, takes.
+    /// The input is shorter than the batch or its fixed header.
     #[error("batch is truncated: {needed} bytes needed, {got} present")]
     Truncated {
-        /// Bytes that would be needed to go on.
+        /// Number of bytes required.
         needed: usize,
-        /// Bytes that are there.
+        /// Number of bytes available.
         got: usize,
     },
     /// More bytes follow where exactly one batch was expected.
     #[error("batch of {size} bytes is followed by {extra} more")]
     Trailing {
-        /// Size of the batch by its own length field.
+        /// Size of the batch according to its length field.
         size: usize,
-        /// Bytes behind it.
+        /// Number of bytes after it.
         extra: usize,
     },
-    /// Another format version.
+    /// The batch has an unsupported format version.
     #[error("magic byte is {got}, only 2 is supported")]
     Magic {
         /// The version found.
         got: u8,
     },
-    /// The checksum over everything behind it does not fit.
+    /// The CRC does not match the bytes that it covers.
     #[error("CRC-32C differs: stored {stored:#010x}, computed {computed:#010x}")]
     Crc {
-        /// What the batch says.
+        /// The CRC in the header.
         stored: u32,
-        /// What its bytes give.
+        /// The CRC of the batch's bytes.
         computed: u32,
     },
     /// The batch is larger than the caller or the format allows.
@@ -47,33 +47,34 @@ pub enum RecordError {
     /// The length field is smaller than the fixed header.
     #[error("batch length field is {got}, the fixed header alone takes 49")]
     Length {
-        /// The field as stored: batch size less 12.
+        /// The stored value: the batch size minus 12.
         got: i32,
     },
-    /// The base offset is negative, or the last offset would not be below the largest one.
+    /// The base offset is negative, or the last offset is not below the maximum offset.
     #[error("base offset {base_offset} cannot hold {record_count} records")]
     OffsetRange {
         /// The base offset found.
         base_offset: i64,
-        /// How many records follow it.
+        /// Number of records in the batch.
         record_count: i32,
     },
-    /// Attribute bits that have no meaning here.
-    #[error("attributes {got:#06x} hold unknown bits or an unknown codec")]
+    /// The attributes contain unknown bits or an unknown codec.
+    #[error("attributes {got:#06x} contain unknown bits or an unknown codec")]
     Attributes {
         /// All attribute bits of the batch.
         got: u16,
     },
-    /// Not at least one record, or offsets that are not dense.
+    /// The batch has no records, or its offsets are not consecutive.
     #[error("record count is {record_count} with a last offset delta of {last_offset_delta}")]
     Counts {
-        /// Number of records by the header.
+        /// The record count in the header.
         record_count: i32,
-        /// Offset of the last record less that of the first by the header.
+        /// The last offset delta in the header.
         last_offset_delta: i32,
     },
     /// A producer identity that is neither absent (id -1) nor complete.
-    #[error("producer id {id}, epoch {epoch}, base sequence {base_sequence} make no identity")]
+    #[error("producer id {id}, epoch {epoch} and base sequence {base_sequence} are not a valid \
+         identity")]
     Producer {
         /// Producer id.
         id: i64,
@@ -85,9 +86,9 @@ pub enum RecordError {
     /// The compressed records do not decompress.
     #[error("{codec} data is damaged: {reason}")]
     Compressed {
-        /// The codec that the attributes name.
+        /// The codec according to the attributes.
         codec: Compression,
-        /// What the decompressor says.
+        /// The decompressor's error message.
         reason: String,
     },
     /// The records are larger than the caller allows.
@@ -96,12 +97,12 @@ pub enum RecordError {
         /// The limit in bytes.
         max: usize,
     },
-    /// A record inside the batch is not encoded as it must be.
+    /// A record in the batch is malformed.
     #[error("record {index} of the batch is malformed: {what}")]
     Record {
-        /// Its place in the batch, from 0.
+        /// Zero-based index of the record in the batch.
         index: u32,
-        /// What is wrong with it.
+        /// A description of the problem.
         what: &'static str,
     },
     /// The offsets of the records are not consecutive.
@@ -120,29 +121,29 @@ pub enum RecordError {
         /// Index of the record in the batch.
         index: u32,
     },
-    /// Bytes are left behind the last record.
+    /// Extra bytes follow the last record.
     #[error("{extra} bytes follow the last record of the batch")]
     TrailingRecords {
-        /// How many.
+        /// Number of extra bytes.
         extra: usize,
     },
     /// A batch needs at least one record.
     #[error("a batch needs at least one record")]
     Empty,
-    /// A record's time is too far from that of the first record of its batch for a 64-bit delta.
+    /// A record's timestamp is too far from the batch's first timestamp for a 64-bit delta.
     #[error("timestamp {timestamp_ms} is too far from the batch's first, {base_timestamp_ms}")]
     TimestampRange {
-        /// Time of the record in milliseconds.
+        /// Timestamp of the record, in milliseconds.
         timestamp_ms: i64,
-        /// Time of the first record in milliseconds.
+        /// Timestamp of the first record, in milliseconds.
         base_timestamp_ms: i64,
     },
-    /// The compressor failed, which only lack of memory explains.
+    /// The compressor failed, which can only mean that it ran out of memory.
     #[error("{codec} compression failed: {reason}")]
     Compressor {
-        /// The codec asked for.
+        /// The requested codec.
         codec: Compression,
-        /// What the compressor says.
+        /// The compressor's error message.
         reason: String,
     },
 }

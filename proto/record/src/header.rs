@@ -6,7 +6,7 @@ use crate::{Compression, LeaderEpoch, Offset, RecordError};
 
 const MAGIC: u8 = 2;
 
-/// Kafka's `batchLength` counts what follows it: everything but base offset and itself.
+/// Kafka's `batchLength` excludes the base offset and the length field itself.
 const LENGTH_EXCLUDES_BYTES: usize = 12;
 
 /// Everything from here on is covered by the CRC.
@@ -21,16 +21,17 @@ const KNOWN_MASK: u16 = CODEC_MASK | APPEND_TIME | TRANSACTIONAL | CONTROL;
 /// Producer identity carried by a batch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct ProducerIdentity {
-    /// Given out by the cluster; not negative.
+    /// The non-negative id allocated by the cluster.
     pub id: i64,
-    /// Raised when the producer starts anew; not negative.
+    /// Incremented when the producer restarts; never negative.
     pub epoch: i16,
     /// Sequence number of the batch's first record; -1 in control batches, which have none.
     pub base_sequence: i32,
 }
 
 impl ProducerIdentity {
-    /// The sequence number `count` records behind the first. After `i32::MAX` comes 0; -1 stays -1.
+    /// Returns the sequence number `count` records after the first. It wraps from `i32::MAX` to 0,
+    /// and -1 stays -1.
     pub const fn sequence_after(&self, count: u32) -> i32 {
         if self.base_sequence < 0 {
             return self.base_sequence;
@@ -38,7 +39,7 @@ impl ProducerIdentity {
         ((self.base_sequence as i64 + count as i64) & i32::MAX as i64) as i32
     }
 
-    /// Itself, if no number is negative that must not be in a batch with these attributes.
+    /// Checks that no field is negative, except for the sequence -1 of a control batch.
     pub(crate) fn check(self, attributes: u16) -> Result<ProducerIdentity, RecordError> {
         let least_sequence = if attributes & CONTROL != 0 { -1 } else { 0 };
         let ProducerIdentity {
@@ -62,21 +63,21 @@ impl ProducerIdentity {
 pub struct BatchHeader {
     /// Offset of the first record.
     pub base_offset: Offset,
-    /// Whole length on disk, header included (Kafka's `batchLength` + 12).
+    /// Total size, including the header (Kafka's `batchLength` + 12).
     pub size_bytes: usize,
-    /// Leadership under which it was written; [`LeaderEpoch::UNSTAMPED`] before.
+    /// The leader epoch in which the batch was appended; [`LeaderEpoch::UNSTAMPED`] until then.
     pub leader_epoch: LeaderEpoch,
-    /// CRC-32C over everything behind it.
+    /// CRC-32C of all bytes after this field.
     pub crc: u32,
     /// Bits 0 to 2 codec, 3 timestamp type, 4 transactional, 5 control.
     pub attributes: u16,
-    /// Offset of the last record less that of the first.
+    /// Offset of the last record minus that of the first.
     pub last_offset_delta: u32,
-    /// Time from which the records' times count, in milliseconds since the Unix epoch.
+    /// Base of the records' timestamp deltas, in milliseconds since the Unix epoch.
     pub base_timestamp_ms: i64,
-    /// Largest time of a record, or the append time of the batch, in milliseconds.
+    /// Largest record timestamp, or the batch's append time, in milliseconds.
     pub max_timestamp_ms: i64,
-    /// Who wrote it, if an idempotent producer did.
+    /// The producer's identity, if it is idempotent.
     pub producer: Option<ProducerIdentity>,
     /// Number of records, at least 1.
     pub record_count: u32,
@@ -85,13 +86,14 @@ pub struct BatchHeader {
 impl BatchHeader {
     /// Size of the fixed header.
     pub const SIZE_BYTES: usize = 61;
-    /// Bytes needed to read base offset, length, epoch, magic: what context checks look at.
+    /// Size of the prefix with base offset, length, leader epoch and magic: the fields that the CRC
+    /// does not cover.
     pub const PREFIX_BYTES: usize = 17;
 
-    /// Decodes and bounds-checks: magic 2, length of at least a header, at least one record and dense
-    /// offsets, no unknown attribute bits, codec known, base offset not negative and last offset below
-    /// [`Offset::MAX`], producer absent or complete. Does not check the CRC. `bytes` may be longer
-    /// than the batch and may hold the header only.
+    /// Decodes and validates a header. Checks for magic 2, a length of at least a header, at least
+    /// one record, consecutive offsets, known attribute bits and codec, a non-negative base offset,
+    /// a last offset below [`Offset::MAX`], and an absent or complete producer identity. Does not
+    /// check the CRC. `bytes` may hold only the header, or more than the batch.
     pub fn decode(bytes: &[u8]) -> Result<BatchHeader, RecordError> {
         let Some(mut fields) = bytes.get(..Self::SIZE_BYTES) else {
             let (needed, got) = (Self::SIZE_BYTES, bytes.len());
@@ -118,7 +120,7 @@ impl BatchHeader {
             epoch: fields.get_i16(),
             base_sequence: fields.get_i32(),
         };
-        // Other clients leave epoch and sequence at 0 or -1 where there is no producer.
+        // Other clients leave epoch and sequence at 0 or -1 if there is no producer id.
         let producer = match producer.id {
             -1 => None,
             _ => Some(producer.check(attributes)?),
@@ -182,7 +184,7 @@ impl BatchHeader {
         bytes
     }
 
-    /// The first 16 bytes: base offset, length and leader epoch.
+    /// Encodes the first 16 bytes: base offset, length and leader epoch.
     pub(crate) fn context(&self, base_offset: Offset, leader_epoch: LeaderEpoch) -> [u8; 16] {
         let mut bytes = [0; 16];
         let mut out = bytes.as_mut_slice();
@@ -197,27 +199,28 @@ impl BatchHeader {
         self.base_offset.plus(u64::from(self.last_offset_delta))
     }
 
-    /// Offset behind the last record.
+    /// Offset after the last record.
     pub fn end_offset(&self) -> Offset {
         self.last_offset().plus(1)
     }
 
     /// Codec of the records.
     pub fn compression(&self) -> Compression {
-        Compression::from_bits(self.attributes).expect("decode refuses unknown codecs")
+        Compression::from_bits(self.attributes).expect("decode rejects unknown codecs")
     }
 
-    /// Whether the broker's append time, [`BatchHeader::max_timestamp_ms`], is every record's time.
+    /// Returns whether every record's timestamp is the broker's append time,
+    /// [`BatchHeader::max_timestamp_ms`].
     pub fn has_append_time(&self) -> bool {
         self.attributes & APPEND_TIME != 0
     }
 
-    /// Whether it belongs to a transaction.
+    /// Returns whether the batch is part of a transaction.
     pub fn is_transactional(&self) -> bool {
         self.attributes & TRANSACTIONAL != 0
     }
 
-    /// Whether it holds marks for the broker in place of records for consumers.
+    /// Returns whether this is a control batch, which holds markers instead of application records.
     pub fn is_control(&self) -> bool {
         self.attributes & CONTROL != 0
     }
@@ -230,7 +233,7 @@ impl BatchHeader {
     }
 }
 
-/// The whole size of the batch whose length field is `length`.
+/// Returns the total size of a batch whose length field is `length`.
 fn size_from_length(length: i32) -> Result<usize, RecordError> {
     usize::try_from(length)
         .ok()

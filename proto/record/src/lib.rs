@@ -1,9 +1,11 @@
-//! Record batches: Kafka's RecordBatch v2, byte for byte, on the wire, in memory and on disk.
+//! Record batches in Kafka's RecordBatch v2 format, byte for byte, on the wire, in memory and on
+//! disk.
 //!
-//! `docs/format/record-batch.md` draws the bytes. A producer fills a [`BatchBuilder`]; a broker
-//! [verifies](Batch::verify) and [validates](Batch::validate) what arrives and [stamps](Batch::stamp) offset and
-//! leader epoch without touching the records; a consumer walks [`batches`] and reads their [records](Batch::records). Foreign
-//! bytes never panic and never take more memory than [`limits`] says.
+//! `docs/format/record-batch.md` shows the layout. A producer fills a [`BatchBuilder`]. A broker
+//! [verifies](Batch::verify) and [validates](Batch::validate) each batch, and
+//! [stamps](Batch::stamp) its offset and leader epoch without touching the records. A consumer
+//! iterates over [`batches`] and reads their [records](Batch::records). Untrusted input never
+//! causes a panic, and [`limits`] bounds the memory that it can use.
 
 mod compress;
 mod decode;

@@ -1,19 +1,20 @@
-//! Places in a partition and numbers of leaderships.
+//! Offsets and leader epochs.
 
 use std::fmt;
 
-/// Place of a record in a partition, dense from 0; at most `i64::MAX`, because the wire is signed.
+/// The position of a record in a partition, consecutive from 0. At most `i64::MAX`, because the
+/// wire format is signed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Offset(u64);
 
 impl Offset {
     /// The first offset of every partition.
     pub const ZERO: Offset = Offset(0);
-    /// The largest offset: it can be the end of a partition, never the place of a record.
+    /// The largest offset. It can be the end of a partition, but never the offset of a record.
     pub const MAX: Offset = Offset(i64::MAX as u64);
 
-    /// The offset `value`; values above `i64::MAX` become [`Offset::MAX`], so that no number from
-    /// outside can make an offset that the wire would show as negative.
+    /// Creates an offset, saturating at [`Offset::MAX`] so that no external input can produce one
+    /// that is negative on the wire.
     pub const fn new(value: u64) -> Offset {
         if value > Offset::MAX.0 {
             Offset::MAX
@@ -22,17 +23,17 @@ impl Offset {
         }
     }
 
-    /// The plain number.
+    /// Returns the offset as a number.
     pub const fn get(self) -> u64 {
         self.0
     }
 
-    /// For the wire; never negative.
+    /// Returns the offset as the wire format's signed number. Never negative.
     pub const fn to_i64(self) -> i64 {
         self.0 as i64
     }
 
-    /// `None` if negative.
+    /// Converts from the wire format. Returns `None` if `value` is negative.
     pub const fn from_i64(value: i64) -> Option<Offset> {
         if value < 0 {
             None
@@ -41,12 +42,12 @@ impl Offset {
         }
     }
 
-    /// The offset `count` places later, at most [`Offset::MAX`].
+    /// Adds `count`, saturating at [`Offset::MAX`].
     pub const fn plus(self, count: u64) -> Offset {
         Offset::new(self.0.saturating_add(count))
     }
 
-    /// Places from `earlier` to `self`; 0 if `earlier` is later.
+    /// Returns the distance from `earlier` to `self`, or 0 if `earlier` is greater.
     pub const fn since(self, earlier: Offset) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
@@ -64,12 +65,13 @@ impl fmt::Debug for Offset {
     }
 }
 
-/// Number of a leadership of a partition. Every stored batch carries it.
+/// The leader epoch of a partition. Every stored batch carries one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct LeaderEpoch(pub u32);
 
 impl LeaderEpoch {
-    /// What a batch holds that no leader has stamped: -1 on the wire, as Kafka's producers send it.
+    /// The epoch of a batch that no leader has stamped yet: -1 on the wire, as Kafka's producers
+    /// send it.
     pub const UNSTAMPED: LeaderEpoch = LeaderEpoch(u32::MAX);
 }
 

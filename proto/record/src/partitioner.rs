@@ -1,7 +1,7 @@
-//! Kafka's choice of a partition for a key.
+//! Kafka's default partitioner for keyed records.
 
-/// Kafka's partition for a key: `toPositive(murmur2(key)) % partitions`, so that a key lands where a
-/// Java client would put it. Panics if `partitions` is 0: a topic has at least one.
+/// Returns Kafka's partition for a key, `toPositive(murmur2(key)) % partitions`, so that it matches
+/// the Java client's choice. Panics if `partitions` is 0.
 pub fn partition_for_key(key: &[u8], partitions: u32) -> u32 {
     assert!(partitions > 0, "a topic has at least one partition");
     (murmur2(key) & 0x7fff_ffff) % partitions

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use crate::Offset;
 
-/// A named value beside a record. Names may repeat and keep their order.
+/// A record header: a name and a value. Names may repeat, and their order is preserved.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Header {
     /// The name; may be empty.
@@ -16,21 +16,21 @@ pub struct Header {
 /// A record to be written.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Record {
-    /// Chooses the partition; null and empty are different.
+    /// Determines the partition. A null key and an empty one are different.
     pub key: Option<Bytes>,
     /// The payload; null and empty are different.
     pub value: Option<Bytes>,
-    /// Named values in their order.
+    /// The headers, in order.
     pub headers: Vec<Header>,
-    /// Milliseconds since the Unix epoch; -1 where the producer had no time.
+    /// Milliseconds since the Unix epoch, or -1 if the producer set no timestamp.
     pub timestamp_ms: i64,
 }
 
-/// A record that was read: with its place.
+/// A record read from a partition, with its offset.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredRecord {
-    /// Its place in the partition.
+    /// The record's offset in the partition.
     pub offset: Offset,
-    /// What was written.
+    /// The record as it was produced.
     pub record: Record,
 }

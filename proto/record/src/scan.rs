@@ -1,4 +1,4 @@
-//! One pass over the records of a batch that keeps none of them.
+//! Validates the records of a batch in one pass, without keeping any.
 
 use std::io::{self, BufRead};
 

@@ -1,5 +1,5 @@
-//! Snappy as Java's `SnappyOutputStream` frames it: a 16-byte head, then blocks of at most 32 KiB,
-//! each behind its compressed size.
+//! Snappy in the framing of Java's `SnappyOutputStream`: a 16-byte header, then blocks of at most
+//! 32 KiB, each prefixed with its compressed size.
 
 use std::{io, iter, mem};
 
@@ -9,13 +9,13 @@ use crate::{Compression, RecordError};
 /// Magic, then version 1 and lowest compatible version 1, both big-endian.
 const HEAD: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
 
-/// Its first eight bytes; readers ignore the two versions, which never changed.
+/// The first eight bytes of the header. Readers ignore the two versions, which have never changed.
 const MAGIC: &[u8] = b"\x82SNAPPY\0";
 
-/// Plain bytes per block: the Java stream's default.
+/// Uncompressed bytes per block: the Java stream's default.
 const BLOCK_BYTES: usize = 32 * 1024;
 
-/// Appends `plain`, framed and compressed, to `out`.
+/// Compresses and frames the input, and appends it to `out`.
 pub(crate) fn compress(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     let mut encoder = snap::raw::Encoder::new();
     let mut block = vec![0; snap::raw::max_compress_len(plain.len().min(BLOCK_BYTES))];
@@ -30,9 +30,8 @@ pub(crate) fn compress(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     Ok(())
 }
 
-/// The plain bytes of a framed stream or, without the magic, of one block; `None` if they are more
-/// than `max`.
-/// The sizes that blocks claim are added up first, so that the output is reserved once.
+/// Decompresses a framed stream, or a single raw block if the magic is absent. Returns `None` if
+/// the output exceeds `max` bytes. Sums the declared block sizes first, to allocate only once.
 pub(crate) fn decompress(packed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
     let mut size = 0usize;
     for block in blocks(packed) {
@@ -52,7 +51,7 @@ pub(crate) fn decompress(packed: &[u8], max: usize) -> Result<Option<Vec<u8>>, R
     Ok(Some(out))
 }
 
-/// The plain bytes as a stream that holds one block at a time.
+/// Returns a reader that decompresses one block at a time.
 pub(crate) fn stream(packed: &[u8], block_bytes_max: usize) -> Result<impl io::Read, RecordError> {
     for block in blocks(packed) {
         if plain_size(block?)? > block_bytes_max {
@@ -85,16 +84,17 @@ impl<'a, B: Iterator<Item = Result<&'a [u8], RecordError>>> io::Read for Stream<
     }
 }
 
-/// What a block claims to make, if its bytes can make that much at all.
+/// Returns a block's declared uncompressed size, if its length makes that possible.
 fn plain_size(block: &[u8]) -> Result<usize, RecordError> {
     let size = snap::raw::decompress_len(block).map_err(|error| damaged(&error.to_string()))?;
     if size > block.len().saturating_mul(SNAPPY_RATIO_MAX) {
-        return Err(damaged("block claims more than its bytes can make"));
+        return Err(damaged("block declares more output than its bytes can produce"));
     }
     Ok(size)
 }
 
-/// The compressed blocks of a framed stream, or all of `packed` as one. Ends behind the first error.
+/// Iterates over the blocks of a framed stream, or yields unframed input as one block. Ends after
+/// the first error.
 fn blocks(packed: &[u8]) -> impl Iterator<Item = Result<&[u8], RecordError>> {
     let framed = packed.starts_with(MAGIC);
     let mut rest = match framed {
@@ -113,7 +113,7 @@ fn blocks(packed: &[u8]) -> impl Iterator<Item = Result<&[u8], RecordError>> {
             .split_first_chunk::<4>()
             .and_then(|(size, behind)| behind.split_at_checked(u32::from_be_bytes(*size) as usize));
         let Some((block, behind)) = cut else {
-            return Some(Err(damaged("block is cut")));
+            return Some(Err(damaged("block is truncated")));
         };
         rest = behind;
         Some(Ok(block))

@@ -1,4 +1,4 @@
-//! Batches through the public API, corner by corner.
+//! Edge cases of batches, through the public API.
 
 use bytes::Bytes;
 

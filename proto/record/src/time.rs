@@ -13,7 +13,8 @@ impl BatchHeader {
 }
 
 impl Batch {
-    /// The header's maximum timestamp. If that is unset, the records are read. If they cannot be, the base timestamp counts.
+    /// Returns the header's maximum timestamp. If that is unset, reads the records, and falls back
+    /// to the base timestamp if they are unreadable.
     pub fn max_timestamp_ms(&self) -> i64 {
         let header = self.header();
         if !header.has_unset_max_timestamp() {

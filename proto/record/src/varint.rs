@@ -1,8 +1,8 @@
-//! Zigzag varints, as protobuf's `sint32` and `sint64`: 7 bits a byte, lowest first.
+//! Zigzag varints, like protobuf's `sint32` and `sint64`: 7 bits per byte, lowest first.
 
 use bytes::BufMut;
 
-/// Bytes that `value` takes: 1 to 10.
+/// Returns the encoded size of `value`: 1 to 10 bytes.
 pub(crate) fn size(value: i64) -> usize {
     let bits = 64 - (zigzag(value) | 1).leading_zeros() as usize;
     bits.div_ceil(7)
@@ -18,8 +18,8 @@ pub(crate) fn put(out: &mut impl BufMut, value: i64) {
     out.put_u8(rest as u8);
 }
 
-/// Reads a value from the front of `bytes` and moves them on; `None` if it is cut or does not fit
-/// 64 bits.
+/// Reads a value from the front of `bytes` and advances them. Returns `None` if it is truncated or
+/// exceeds 64 bits.
 pub(crate) fn take_i64(bytes: &mut &[u8]) -> Option<i64> {
     read_i64(|| bytes.split_off_first().copied().ok_or(())).ok()?
 }

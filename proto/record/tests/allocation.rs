@@ -1,6 +1,6 @@
-//! The bounds that `limits.rs` states, measured. Counting needs an allocator of our own, and an
-//! allocator is `unsafe` by its trait; it only counts and passes on to the system's. What zstd
-//! allocates in C is not seen here; `compress.rs` measures it.
+//! Measures the memory bounds stated in `limits.rs`. That needs a custom allocator, whose trait is
+//! `unsafe`; it only counts and delegates to the system allocator. zstd's allocations in C are not
+//! visible here; `compress.rs` measures them.
 #![expect(unsafe_code, reason = "GlobalAlloc is an unsafe trait")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
@@ -21,7 +21,7 @@ struct Counting;
 #[global_allocator]
 static COUNTING: Counting = Counting;
 
-// Per thread, so that tests may run side by side.
+// Per thread, so that tests can run in parallel.
 thread_local! {
     static LIVE: Cell<isize> = const { Cell::new(0) };
     static PEAK: Cell<isize> = const { Cell::new(0) };
@@ -50,14 +50,14 @@ unsafe impl GlobalAlloc for Counting {
     }
 
     unsafe fn realloc(&self, pointer: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        // Old and new exist side by side while the bytes move.
+        // The old and the new allocation coexist while the bytes move.
         count(size as isize);
         count(-(layout.size() as isize));
         unsafe { System.realloc(pointer, layout, size) }
     }
 }
 
-/// What `run` returns, the most memory that was live during it, and how often it allocated.
+/// Returns the result of `run`, its peak memory and its number of allocations.
 fn measured<T>(run: impl FnOnce() -> T) -> (T, usize, usize) {
     let (live, calls) = (LIVE.get(), CALLS.get());
     PEAK.set(live);
@@ -67,10 +67,10 @@ fn measured<T>(run: impl FnOnce() -> T) -> (T, usize, usize) {
 
 const MIB: usize = 1 << 20;
 
-/// Error texts and the like.
+/// Allowance for error texts and the like.
 const SMALL: usize = 1024;
 
-/// A sound header and CRC around `payload`.
+/// Wraps `payload` in a valid header and CRC.
 fn batch_around(codec: Compression, record_count: u32, payload: &[u8]) -> Batch {
     let mut builder = BatchBuilder::new(codec);
     builder.push(&Record::default()).expect("a record fits");
@@ -83,7 +83,7 @@ fn batch_around(codec: Compression, record_count: u32, payload: &[u8]) -> Batch 
     bytes[8..12].copy_from_slice(&length.to_be_bytes());
     let crc = crc32c::crc32c(&bytes[21..]);
     bytes[17..21].copy_from_slice(&crc.to_be_bytes());
-    Batch::verify(bytes.into(), usize::MAX).expect("header and CRC are sound")
+    Batch::verify(bytes.into(), usize::MAX).expect("header and CRC are valid")
 }
 
 fn gzip(plain: &[u8]) -> Vec<u8> {
@@ -92,7 +92,7 @@ fn gzip(plain: &[u8]) -> Vec<u8> {
     encoder.finish().expect("it compresses")
 }
 
-/// The layout that makes a decoder hold most: linked blocks of 4 MiB.
+/// Compresses with the layout that needs the most decoder memory: linked blocks of 4 MiB.
 fn lz4(plain: &[u8]) -> Vec<u8> {
     use lz4_flex::frame::{BlockMode, BlockSize, FrameEncoder, FrameInfo};
     let info = FrameInfo::new()
@@ -192,7 +192,7 @@ fn claims_reserve_nothing() {
     zstd_claim.put_u8(0b1100_0000); // an 8-byte content size follows the window
     zstd_claim.put_u8(0xff); // a window of several TiB
     zstd_claim.put_u64_le(1 << 40);
-    zstd_claim.put_slice(&[1, 0, 0]); // a last block of nothing
+    zstd_claim.put_slice(&[1, 0, 0]); // an empty last block
     let mut framed_claim = framed_snappy(&[]);
     framed_claim.put_slice(&u32::MAX.to_be_bytes());
     for (name, codec, count, payload) in [
@@ -246,7 +246,7 @@ fn claims_reserve_nothing() {
     }
 }
 
-/// Records made of the most structs that a byte can ask for.
+/// Records that decode to the most structs per byte.
 #[test]
 fn structs_of_many_tiny_records_and_headers_stay_within_their_ratio() {
     let tiny_record = Record::default();
@@ -290,7 +290,7 @@ fn verifying_stamping_and_walking_allocate_nothing() {
     }
     let batch = builder.build().expect("a batch builds");
     let joined = Bytes::from([batch.bytes().as_ref(), batch.bytes()].concat());
-    drop(joined.clone()); // a vector's first clone makes its reference count
+    drop(joined.clone()); // the first clone of a vector allocates its reference count
     let (walked, _, calls) = measured(|| {
         let verified = Batch::verify(batch.bytes().clone(), usize::MAX);
         let verified = verified.expect("an own batch verifies");

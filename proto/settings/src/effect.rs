@@ -1,22 +1,22 @@
-//! What a change of tiering or of a retention does to the records of a topic, in words: the command line says it before
-//! it asks for the change, and the operator in an event.
+//! Describes the effect of a tiering or retention change on a topic's records. The CLI shows it
+//! before requesting the change, and the operator emits it as an event.
 
-/// How long records are kept, and where, by the settings in force. A bound that is absent or below zero is none.
+/// A topic's effective tiering and retention settings. An absent or negative limit means unlimited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Keeping {
     /// Whether sealed segments are uploaded.
     pub tiering: bool,
-    /// How long there are records, in milliseconds.
+    /// Total retention time.
     pub retention_ms: Option<i64>,
-    /// How many bytes of them a partition holds.
+    /// Total retention size per partition.
     pub retention_bytes: Option<i64>,
-    /// How long copies of what is in the tier stay on the brokers' disks, in milliseconds.
+    /// Retention time for local copies of tiered data.
     pub local_retention_ms: Option<i64>,
-    /// How many bytes of a partition are on a disk before they go.
+    /// Local size per partition above which copies of tiered data are deleted.
     pub local_retention_bytes: Option<i64>,
 }
 
-/// Where the API's `Topic` has the fields of [`Keeping`].
+/// The paths in the API's `Topic` that correspond to [`Keeping`].
 pub const KEEPING_PATHS: [&str; 6] = [
     "config.tiering",
     "config.cleanup_policy",
@@ -26,34 +26,34 @@ pub const KEEPING_PATHS: [&str; 6] = [
     "config.local_retention_bytes",
 ];
 
-/// How amounts are written where the words stand.
+/// Formatters for the amounts in a description.
 #[derive(Clone, Copy, Debug)]
 pub struct Units {
-    /// Milliseconds.
+    /// Formats milliseconds.
     pub time: fn(u64) -> String,
-    /// Bytes.
+    /// Formats bytes.
     pub size: fn(u64) -> String,
 }
 
-/// What will happen.
+/// The effect of a settings change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Effect {
-    /// For people, after the name of the topic.
+    /// A description to print after the topic's name.
     pub says: String,
-    /// Whether that is better asked than told.
+    /// Whether the user should confirm the change.
     pub asks: bool,
 }
 
-/// What going from one to the other does to what is in the tier and on the disks; `None` if nothing of this kind changes.
-/// Without effect in a cluster that has no tier.
+/// Describes how a change affects which data is in the tier and on the disks, or returns `None` if
+/// it does not. Irrelevant in a cluster without a tier.
 pub fn move_effect(before: &Keeping, after: &Keeping, units: Units) -> Option<Effect> {
     let tells = |says: String| Some(Effect { says, asks: false });
     let (old, new) = (before.local(), after.local());
     match (before.tiering, after.tiering) {
         (true, false) => Some(Effect {
             says: "turning tiering off: nothing more is uploaded; uploaded records stay readable \
-                   until they expire; newer records stay on the brokers' disks until they expire, \
-                   so the disks need room for them"
+                 until they expire; newer records stay on the brokers' disks until they expire, \
+                 so the disks need space for them"
                 .to_owned(),
             asks: true,
         }),
@@ -81,7 +81,8 @@ pub fn move_effect(before: &Keeping, after: &Keeping, units: Units) -> Option<Ef
     }
 }
 
-/// What a shorter retention does to the records themselves; `None` if it is none.
+/// Describes which records a shorter retention deletes, or returns `None` if retention is not
+/// shortened.
 pub fn delete_effect(before: &Keeping, after: &Keeping, units: Units) -> Option<Effect> {
     let (old, new) = (before.total(), after.total());
     lowers(old, new).then(|| Effect {
@@ -93,7 +94,7 @@ pub fn delete_effect(before: &Keeping, after: &Keeping, units: Units) -> Option<
     })
 }
 
-/// Milliseconds and bytes; no bound is the largest.
+/// Limits in milliseconds and bytes. `u64::MAX` means unlimited.
 type Bounds = (u64, u64);
 
 impl Keeping {
@@ -115,12 +116,12 @@ fn bound(given: Option<i64>) -> u64 {
         .unwrap_or(u64::MAX)
 }
 
-/// Whether a bound of the second is below that of the first.
+/// Returns whether either limit of `second` is below that of `first`.
 fn lowers(first: Bounds, second: Bounds) -> bool {
     second.0 < first.0 || second.1 < first.1
 }
 
-/// When local copies go.
+/// Describes when local copies are deleted.
 fn copies_go(bounds: Bounds, units: Units) -> String {
     match bounds {
         (0, _) | (_, 0) => "as soon as they are in the tier".to_owned(),
@@ -129,7 +130,7 @@ fn copies_go(bounds: Bounds, units: Units) -> String {
     }
 }
 
-/// When what has at least one bound goes.
+/// Describes when data with at least one finite limit is deleted.
 fn bounded((ms, bytes): Bounds, they_were: &str, place: &str, units: Units) -> String {
     let time = || format!("{} after {they_were} appended", (units.time)(ms));
     let size = || {

@@ -1,10 +1,10 @@
-//! What may be written for a setting, and the number behind it.
+//! The syntax and range of a setting's value, and its numeric representation.
 
 use std::fmt;
 
 use crate::units::{is_unbounded, show_size, show_time, size, time_ms};
 
-/// What may be written for a setting. Ranges include both ends.
+/// The syntax and range of a setting's value. Ranges are inclusive.
 #[derive(Clone, Copy, Debug)]
 pub enum Form {
     /// Bytes, such as `64MiB`.
@@ -24,11 +24,12 @@ pub enum Form {
 }
 
 impl Form {
-    /// The number behind a text, in range or not: milliseconds, bytes or a count; -1 without bound; 1 for `true` and 0 for
-    /// `false`; the place of a word, counted from 1.
+    /// Parses a value into its number, without checking the range: milliseconds, bytes or a count;
+    /// -1 for unlimited;
+    /// 1 for `true` and 0 for `false`; or the one-based index of a choice.
     ///
     /// # Errors
-    /// What is wrong and what to write, to be read after the text.
+    /// The problem and its fix, phrased to follow the value in a message.
     pub fn read(self, text: &str) -> Result<i64, String> {
         let number = match self {
             Form::SizeOrUnlimited(..) | Form::TimeOrForever(..) if is_unbounded(text) => {
@@ -52,13 +53,14 @@ impl Form {
         number.and_then(|number| i64::try_from(number).map_err(|_| self.out_of_range()))
     }
 
-    /// A number as plain text: its word, if it has one.
+    /// Formats a number without a unit, or as its keyword if it has one.
     pub fn plain(self, number: i64) -> String {
         let word = self.word(number).map(str::to_owned);
         word.unwrap_or_else(|| number.to_string())
     }
 
-    /// A number as [`Form::read`] reads it, in the largest unit that divides it: `7d`, `64MiB`, `forever`.
+    /// Formats a number so that [`Form::read`] parses it, in the largest unit that divides it:
+    /// `7d`, `64MiB`, `forever`.
     pub fn written(self, number: i64) -> String {
         match (self, u64::try_from(number)) {
             (Form::TimeOrForever(..), Err(_)) => "forever".to_owned(),
@@ -78,7 +80,7 @@ impl Form {
         }
     }
 
-    /// The least and the greatest number.
+    /// Returns the minimum and the maximum.
     pub fn range(self) -> (u64, u64) {
         match self {
             Form::Size(min, max)
@@ -91,13 +93,13 @@ impl Form {
         }
     }
 
-    /// What is wrong with a number that is not in the range, to be read after the text.
+    /// Returns the error for an out-of-range number, phrased to follow the value in a message.
     pub fn out_of_range(self) -> String {
         format!("is out of range: write {self}")
     }
 }
 
-/// As the documentation has it: `1m to 36500d`.
+/// Formats the allowed values for the documentation: `1m to 36500d`.
 impl fmt::Display for Form {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {

@@ -1,4 +1,5 @@
-//! `~` in paths that no shell has expanded: `--flag=~/x`, variables and configuration files.
+//! Expands `~` in paths that no shell has expanded: `--flag=~/x`, variables and configuration
+//! files.
 
 use std::path::{Path, PathBuf};
 

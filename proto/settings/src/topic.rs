@@ -4,42 +4,44 @@
 
 use crate::form::Form;
 
-/// The longest time in a setting: 100 years in milliseconds. Keeps sums of times far from overflow; whoever wants longer
-/// wants no bound.
+/// Maximum time in a setting: 100 years in milliseconds. Keeps sums of times far from overflow;
+/// anything longer means unlimited in practice.
 pub const TIME_MS_MAX: u64 = 100 * 365 * 24 * 60 * 60 * 1_000;
-/// The largest batch that a topic may accept. It is held in memory whole, several times on its way, and fits a gRPC message
-/// with room to spare.
+/// Maximum batch size that a topic may allow. A batch is held in memory whole, in several copies
+/// along its path, and must fit in a gRPC message with headroom.
 pub const MESSAGE_BYTES_MAX: u64 = 16 << 20;
-/// The offset and the length with which a batch begins.
+/// Size of the base offset and length fields at the start of a batch.
 pub const BATCH_PREFIX_BYTES: u32 = 12;
 
 /// A setting of a topic.
 #[derive(Debug)]
 pub struct Setting {
-    /// Its name in the API, in answers and in the code: `retention_ms`.
+    /// Its name in the API, in responses and in the code: `retention_ms`.
     pub name: &'static str,
-    /// Where it stands in the API's `Topic`: `config.retention_ms`.
+    /// Its path in the API's `Topic`: `config.retention_ms`.
     pub path: &'static str,
-    /// What it means, in one or two sentences.
+    /// A description of one or two sentences.
     pub help: &'static str,
-    /// What may be written. The API takes the number behind it.
+    /// The syntax and range of its value. The API takes the numeric representation.
     pub form: Form,
-    /// Its key in the broker's configuration, which says what topics have that do not say it themselves.
+    /// The broker configuration key that sets the default for all topics.
     pub key: Option<&'static str>,
-    /// The value when nobody says anything, as it would be written.
+    /// The built-in default, as it would be written.
     pub default: &'static str,
-    /// Its flag of `headwater topic`, and other spellings of it.
+    /// Its flag in `headwater topic`, followed by any aliases.
     pub flags: &'static [&'static str],
-    /// Where it stands in the `spec` of the resource `Topic`, and in `topicDefaults` of a `Cluster` that has the field.
+    /// Its path in the `spec` of a `Topic` resource, and in a `Cluster`'s `topicDefaults` if that
+    /// has the field.
     pub field: &'static str,
     /// Its name for Kafka clients, if Kafka has the same setting.
     pub kafka: Option<&'static str>,
-    /// The feature level of the cluster from which it can be given: older brokers would drop it.
+    /// The minimum feature level for setting it, because older brokers would drop it.
     pub level: u32,
 }
 
-/// Calls a macro with every setting, in the order of the API: its name, its type in the broker, its number in the API and in
-/// persisted metadata, what it means, and the rest of its [`Setting`].
+/// Invokes a macro with every setting, in API order: its name, its type in the broker, its field
+/// number in the API and in persisted metadata, its help text, and the remaining fields of its
+/// [`Setting`].
 #[macro_export]
 macro_rules! topic_settings {
     ($macro:ident) => {
@@ -63,7 +65,8 @@ macro_rules! topic_settings {
                 level: 1,
             }
             segment_bytes: u64 = 3, "Size at which a new segment is started." {
-                // With less a partition is mostly files; with more, positions would outgrow the 32 bits of an index entry.
+                // Smaller segments mean too many files; larger ones overflow the 32-bit positions
+                // of index entries.
                 form: Form::Size(64 << 10, i32::MAX as u64),
                 key: Some("topics.segment_bytes"),
                 default: "128MiB",
@@ -73,7 +76,7 @@ macro_rules! topic_settings {
                 level: 1,
             }
             segment_ms: u64 = 4, "Age at which a new segment is started." {
-                // More often would fill a directory with small files.
+                // Rolling more often would fill the directory with small files.
                 form: Form::Time(60_000, TIME_MS_MAX),
                 key: Some("topics.segment_time"),
                 default: "1d",
@@ -170,7 +173,7 @@ macro_rules! topic_settings {
 
 macro_rules! table {
     ($($name:ident: $type:ident = $tag:tt, $help:tt { $($columns:tt)* })*) => {
-        /// Every setting of a topic, in the order of the API.
+        /// Every topic setting, in API order.
         pub static TOPIC_SETTINGS: &[Setting] = &[$(Setting {
             name: stringify!($name),
             path: concat!("config.", stringify!($name)),

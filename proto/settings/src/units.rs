@@ -1,6 +1,6 @@
-//! Sizes and times as people write them, and back. `docs/reference/configuration.md` describes the grammar.
+//! Parses and formats sizes and times. `docs/reference/configuration.md` describes the grammar.
 
-/// Units of time with their milliseconds. What is shown takes the first that fits.
+/// Time units in milliseconds. Formatting uses the first that divides the value.
 const TIME_UNITS: [(&str, u64); 7] = [
     ("d", 86_400_000),
     ("h", 3_600_000),
@@ -35,10 +35,11 @@ const QUANTITY_UNITS: [(&str, f64); 7] = [
     ("Ei", (1_u64 << 60) as f64),
 ];
 
-/// Bytes from `512`, `64KiB`, `64Ki`, `10MB`, `10M` or `1.5 GiB`; at most what 63 bits hold.
+/// Parses a size such as `512`, `64KiB`, `64Ki`, `10MB`, `10M` or `1.5 GiB` into bytes, up to
+/// `i64::MAX`.
 ///
 /// # Errors
-/// What is wrong and what to write, to be read after the text.
+/// The problem and its fix, phrased to follow the value in a message.
 pub fn size(text: &str) -> Result<u64, String> {
     let (number, unit) = split_number(text.trim());
     let unit = unit.strip_suffix(['b', 'B']).unwrap_or(unit);
@@ -62,10 +63,11 @@ pub fn quantity(text: &str) -> Option<f64> {
     Some(number.parse::<f64>().ok()? * factor)
 }
 
-/// Milliseconds from `250ms`, `1.5s`, `1h30m`, `7d`, `2w` or `0`; at most what 63 bits hold.
+/// Parses a time such as `250ms`, `1.5s`, `1h30m`, `7d`, `2w` or `0` into milliseconds, up to
+/// `i64::MAX`.
 ///
 /// # Errors
-/// What is wrong and what to write, to be read after the text.
+/// The problem and its fix, phrased to follow the value in a message.
 pub fn time_ms(text: &str) -> Result<u64, String> {
     let mut rest = text.trim();
     if rest == "0" {
@@ -88,12 +90,12 @@ pub fn time_ms(text: &str) -> Result<u64, String> {
     }
 }
 
-/// Whether a text says that there is no bound.
+/// Returns whether the text means unlimited.
 pub(crate) fn is_unbounded(text: &str) -> bool {
     matches!(text, "forever" | "unlimited" | "unbounded" | "-1")
 }
 
-/// Bytes in the largest unit that divides them, as [`size`] reads them: `64MiB`.
+/// Formats bytes in the largest unit that divides them, in the syntax of [`size`]: `64MiB`.
 pub fn show_size(bytes: u64) -> String {
     let units = [
         ("TiB", 1 << 40),
@@ -108,7 +110,7 @@ pub fn show_size(bytes: u64) -> String {
     }
 }
 
-/// Milliseconds in the largest unit that divides them, as [`time_ms`] reads them: `36h`.
+/// Formats milliseconds in the largest unit that divides them, in the syntax of [`time_ms`]: `36h`.
 pub fn show_time(ms: u64) -> String {
     match ms {
         0 => "0s".to_owned(),
@@ -136,7 +138,8 @@ fn factor<T: Copy>(units: &[(&str, T)], unit: &str) -> Option<T> {
     found.map(|(_, factor)| *factor)
 }
 
-/// A number with or without a fraction, multiplied and rounded; nothing if it is no number.
+/// Multiplies a decimal number by `factor` and rounds the result. Returns `None` if it is not a
+/// number.
 fn multiply(number: &str, factor: u64) -> Option<u128> {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let digits: u128 = format!("{whole}{fraction}").parse().ok()?;

@@ -16,7 +16,7 @@ const SUSPECTS_MAX: usize = 100;
 pub enum Error<E> {
     /// Caused by a character or a code fence that the parser's own message would not name.
     Artifact {
-        /// Counted from one.
+        /// One-based line number.
         line: usize,
         /// The cause and its remedy.
         artifact: Artifact,
@@ -41,9 +41,9 @@ pub enum Artifact {
     CodeFence,
     /// YAML forbids it in indentation.
     Tab,
-    /// A space that YAML takes for a letter, such as U+00A0.
+    /// A space character that YAML does not treat as whitespace, such as U+00A0.
     Space(char),
-    /// A character without width, such as a byte order mark after the start of the file.
+    /// A zero-width character, such as a byte order mark after the start of the file.
     Invisible(char),
     /// Typographic quotes around a key or value.
     CurlyQuotes,
@@ -163,7 +163,7 @@ pub fn parse<T, E: Display>(
         Ok(parsed) => return Ok(parsed),
         Err(error) => error,
     };
-    // Further lines of a message may quote the text, which every removal changes.
+    // Compare only the first line: later lines may quote the text, which every removal changes.
     let summary = |error: &E| error.to_string().lines().next().map(str::to_owned);
     let lines: Vec<&str> = text.split('\n').collect();
     let suspects = lines

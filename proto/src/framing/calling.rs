@@ -1,4 +1,4 @@
-//! Calls whose messages are not copied.
+//! Client calls with zero-copy messages.
 
 use std::future::poll_fn;
 
@@ -15,10 +15,10 @@ use super::{Receiving, Sending};
 
 type Cause = Box<dyn std::error::Error + Send + Sync>;
 
-/// Opens a stream to a server. An answer may have so many bytes at most.
+/// Opens a streaming call. Each response message may have at most `response_bytes_max` bytes.
 ///
 /// # Errors
-/// When the server refuses, or cannot be reached.
+/// If the server rejects the call or is unreachable.
 pub async fn call<S, Q, A>(
     mut service: S,
     path: &'static str,
@@ -51,7 +51,7 @@ where
     }
 }
 
-/// What an answer means that no broker has given, as gRPC maps them.
+/// Maps the HTTP status of a non-gRPC response to a gRPC status, as the gRPC specification does.
 fn not_grpc(status: StatusCode) -> Status {
     let code = match status {
         StatusCode::BAD_REQUEST => Code::Internal,
@@ -66,6 +66,6 @@ fn not_grpc(status: StatusCode) -> Status {
     };
     Status::new(
         code,
-        format!("something between here and the broker answers {status}"),
+        format!("a proxy or another server in front of the broker responded with {status}"),
     )
 }

@@ -1,7 +1,8 @@
-//! The buffer that messages are encoded into.
+//! The buffer into which messages are encoded.
 #![expect(
     unsafe_code,
-    reason = "`BufMut` is an unsafe trait, by which a buffer vouches for its spare room; this one passes `BytesMut`'s on"
+    reason = "`BufMut` is an unsafe trait because a buffer guarantees its spare capacity; this one \
+         delegates to `BytesMut`"
 )]
 
 use std::collections::VecDeque;
@@ -13,7 +14,8 @@ use prost::Message;
 
 use super::{LARGE_BYTES, PREFIX_BYTES};
 
-/// Encoded messages in pieces: what is small is copied together, what is large stays where it is.
+/// A buffer of encoded messages. Small fields are copied together; large ones are kept as separate
+/// chunks.
 #[derive(Debug, Default)]
 pub(super) struct Pieces {
     closed: VecDeque<Bytes>,
@@ -21,7 +23,8 @@ pub(super) struct Pieces {
 }
 
 impl Pieces {
-    /// Adds a message with its prefix; false, and nothing is added, if it is longer than gRPC can say.
+    /// Appends a message with its prefix. Returns false, and appends nothing, if it exceeds gRPC's
+    /// 32-bit length.
     pub(super) fn put_message(&mut self, message: &impl Message) -> bool {
         let Ok(length) = u32::try_from(message.encoded_len()) else {
             return false;
@@ -30,31 +33,33 @@ impl Pieces {
             .reserve(PREFIX_BYTES + LARGE_BYTES.min(length as usize));
         self.open.put_u8(0);
         self.open.put_u32(length);
-        message.encode(self).expect("it grows as needed");
+        message.encode(self).expect("the buffer grows as needed");
         true
     }
 
-    /// Takes the first piece.
+    /// Removes and returns the first chunk.
     pub(super) fn pop(&mut self) -> Option<Bytes> {
-        // Not split off, which would keep the memory of the largest for as long as the stream lives.
+        // Take the buffer instead of splitting it, which would retain the largest allocation for
+        // the life of the stream.
         let open = || Some(mem::take(&mut self.open).freeze()).filter(|open| !open.is_empty());
         self.closed.pop_front().or_else(open)
     }
 
-    /// Whether what is there is worth being sent.
+    /// Returns whether enough is buffered to be worth sending.
     pub(super) fn is_large(&self) -> bool {
         !self.closed.is_empty() || LARGE_BYTES <= self.open.len()
     }
 }
 
-// SAFETY: the spare room is that of `open`, and what is said of it is said to `open`.
+// SAFETY: all methods that expose or advance spare capacity delegate to `open`.
 unsafe impl BufMut for Pieces {
     fn remaining_mut(&self) -> usize {
         self.open.remaining_mut()
     }
 
     unsafe fn advance_mut(&mut self, count: usize) {
-        // SAFETY: the caller has filled so much of what `chunk_mut` gave, which was `open`'s.
+        // SAFETY: the caller has initialized `count` bytes of the slice from `chunk_mut`, which
+        // belongs to `open`.
         unsafe { self.open.advance_mut(count) }
     }
 
@@ -67,7 +72,7 @@ unsafe impl BufMut for Pieces {
             return self.open.put(source);
         }
         self.closed.push_back(self.open.split().freeze());
-        // Of `Bytes` that is no copy.
+        // For `Bytes`, this does not copy.
         self.closed
             .push_back(source.copy_to_bytes(source.remaining()));
     }

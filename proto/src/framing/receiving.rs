@@ -1,4 +1,4 @@
-//! Frames to messages.
+//! Decodes HTTP/2 frames into messages.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -19,14 +19,15 @@ use tonic::{Code, Status};
 
 use super::{LARGE_BYTES, PREFIX_BYTES};
 
-/// The messages of a request or of an answer. It ends with the first error.
+/// The message stream of a request or a response. Ends after the first error.
 pub struct Receiving<M> {
     body: SyncWrapper<Body>,
-    /// What has come of the next messages: first these, then `open`.
+    /// Received bytes that are not yet decoded. They precede those in `open`.
     closed: SegmentedBuf<Bytes>,
-    /// Small frames, copied together: many small ones would take more memory than what is in them.
+    /// Small frames, copied together. Keeping each separately would use far more memory than its
+    /// contents.
     open: BytesMut,
-    /// Length of the message that is coming, once its prefix is there.
+    /// Length of the next message, once its prefix has arrived.
     length: Option<usize>,
     message_bytes_max: usize,
     check: Option<Check>,
@@ -34,11 +35,11 @@ pub struct Receiving<M> {
     message: PhantomData<fn() -> M>,
 }
 
-/// Looks at a message before it is decoded, and may refuse it.
+/// Inspects an encoded message before decoding, and may reject it.
 pub type Check = fn(&mut dyn Buf) -> Result<(), Status>;
 
 impl<M: Message + Default> Receiving<M> {
-    /// Messages of at most so many bytes.
+    /// Creates a stream that accepts messages of at most `message_bytes_max` bytes.
     pub fn new(body: Body, message_bytes_max: usize) -> Receiving<M> {
         Receiving {
             body: SyncWrapper::new(body),
@@ -52,18 +53,19 @@ impl<M: Message + Default> Receiving<M> {
         }
     }
 
-    /// Messages that pass this, too: what has two bytes on the wire may take a hundred in memory.
+    /// Adds a check that each message must pass before decoding. Two bytes on the wire can take a
+    /// hundred in memory.
     #[must_use]
     pub fn with_check(self, check: Check) -> Receiving<M> {
         let check = Some(check);
         Receiving { check, ..self }
     }
 
-    /// The next message; `None` at the end. May be dropped without losing any.
+    /// Returns the next message, or `None` at the end. Cancel-safe.
     ///
     /// # Errors
     ///
-    /// What the other side has ended with, or what is wrong with what it sent.
+    /// The peer's error status, or a problem with the data that it sent.
     pub async fn message(&mut self) -> Result<Option<M>, Status> {
         self.next().await.transpose()
     }
@@ -95,7 +97,7 @@ impl<M: Message + Default> Receiving<M> {
 
     fn push(&mut self, frame: Bytes) {
         if frame.len() < LARGE_BYTES {
-            // All that is missing at once: growing would copy what is there again and again.
+            // Reserve all missing bytes at once, to avoid repeated copies while growing.
             let missing = self
                 .length
                 .map(|length| length.saturating_sub(self.come().remaining()));
@@ -109,12 +111,12 @@ impl<M: Message + Default> Receiving<M> {
         self.closed.push(frame);
     }
 
-    /// All that has come and was not taken.
+    /// Returns all received bytes that are not yet decoded.
     fn come(&mut self) -> Chain<&mut SegmentedBuf<Bytes>, &mut BytesMut> {
         (&mut self.closed).chain(&mut self.open)
     }
 
-    /// The length of the next message, once its prefix has come.
+    /// Returns the length of the next message, once its prefix has arrived.
     fn next_length(&mut self) -> Result<Option<usize>, Status> {
         let limit = self.message_bytes_max;
         let mut come = self.come();
@@ -124,7 +126,8 @@ impl<M: Message + Default> Receiving<M> {
         let (is_compressed, length) = (come.get_u8() != 0, come.get_u32() as usize);
         if is_compressed {
             return Err(Status::unimplemented(
-                "a message is compressed by gRPC: send it without grpc-encoding, batches have codecs of their own",
+                "gRPC message compression is not supported: send it without grpc-encoding; \
+                 batches have their own compression",
             ));
         }
         if limit < length {
@@ -135,7 +138,7 @@ impl<M: Message + Default> Receiving<M> {
         Ok(Some(length))
     }
 
-    /// The first message of what has come, if it is whole.
+    /// Decodes the first buffered message, if it is complete.
     fn decode(&mut self) -> Result<Option<M>, Status> {
         if self.length.is_none() {
             self.length = self.next_length()?;
@@ -153,7 +156,8 @@ impl<M: Message + Default> Receiving<M> {
         let message = message.map_err(|error| Status::internal(error.to_string()))?;
         self.length = None;
         if self.open.is_empty() {
-            // Or it would keep the memory of the largest for as long as the stream lives.
+            // Free the buffer, which would otherwise retain the largest allocation for the life of
+            // the stream.
             self.open = BytesMut::new();
         }
         Ok(Some(message))
@@ -184,7 +188,7 @@ impl<M: Message + Default> Receiving<M> {
         Poll::Ready(ended.map(|_| false))
     }
 
-    /// What it means that nothing more comes.
+    /// Handles the end of the body, and returns its final status.
     fn end(&mut self, trailers: Option<&HeaderMap>) -> Result<Option<M>, Status> {
         let status = trailers.and_then(Status::from_header_map);
         if let Some(status) = status.filter(|status| status.code() != Code::Ok) {

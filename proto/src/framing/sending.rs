@@ -1,4 +1,4 @@
-//! Messages to frames.
+//! Encodes messages into HTTP/2 frames.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -12,13 +12,13 @@ use tonic::Status;
 
 use super::pieces::Pieces;
 
-/// The body of a request or of an answer.
+/// The body of a request or a response.
 #[derive(Debug)]
 pub struct Sending<S> {
     messages: S,
     pieces: Pieces,
     side: Side,
-    /// What the messages have ended with, until it is said.
+    /// The final status of the message stream, until it is sent.
     end: Option<Status>,
     has_ended: bool,
 }
@@ -30,12 +30,12 @@ enum Side {
 }
 
 impl<S> Sending<S> {
-    /// What a client sends, until there is no more.
+    /// Creates the body of a client's request.
     pub fn request(messages: S) -> Sending<S> {
         Sending::new(messages, Side::Client)
     }
 
-    /// What a server answers, with its status behind it.
+    /// Creates the body of a server's response, which ends with the status trailers.
     pub fn answer(messages: S) -> Sending<S> {
         Sending::new(messages, Side::Server)
     }
@@ -56,7 +56,7 @@ where
     S: Stream<Item = Result<M, Status>> + Unpin,
     M: Message,
 {
-    /// Takes what is ready, as long as it is little.
+    /// Encodes the ready messages until enough is buffered.
     fn gather(&mut self, context: &mut Context<'_>) {
         while !self.has_ended && !self.pieces.is_large() {
             let end = match self.messages.poll_next_unpin(context) {

@@ -34,7 +34,7 @@ fn batch_of(message: &ProduceStreamRequest) -> &Bytes {
     }
 }
 
-/// Messages of all sizes around what is large.
+/// Builds messages with sizes around `LARGE_BYTES`.
 fn messages() -> Vec<ProduceStreamRequest> {
     let sizes = [
         0,
@@ -51,7 +51,7 @@ fn messages() -> Vec<ProduceStreamRequest> {
     sizes.into_iter().enumerate().map(sized).collect()
 }
 
-/// Frames as they leave, and with what trailers.
+/// Collects a body's data frames and the status in its trailers.
 fn frames(
     mut body: impl http_body::Body<Data = Bytes, Error = Status> + Unpin,
 ) -> (Vec<Bytes>, Option<Status>) {
@@ -74,7 +74,7 @@ fn frames(
     }
 }
 
-/// A body of these frames.
+/// A body that yields these frames.
 struct Frames(VecDeque<Bytes>);
 
 impl http_body::Body for Frames {

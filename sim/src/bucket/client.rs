@@ -1,4 +1,4 @@
-//! The way to the store, where requests and answers are late or lost.
+//! The connection to the store, which delays and loses requests and responses.
 
 use std::ops::Range;
 
@@ -10,17 +10,18 @@ use crate::faults::Fault;
 use crate::simulation::{ProcessId, Simulation};
 use crate::world::World;
 
-/// How late an effect may come, at most: less than the shortest grace, as the store's own limits on a request are.
+/// Maximum delay of a request's effect. Below the shortest grace period, like a real store's
+/// request timeout.
 const LATE_MS_MAX: u64 = 40_000;
 
-/// The store as one process reaches it.
+/// One process's client of the store.
 #[derive(Clone)]
 pub struct BucketClient {
     world: World,
     process: ProcessId,
 }
 
-/// What becomes of a request.
+/// The simulated outcome of a request.
 enum Fate {
     Answered { there_ms: u64, back_ms: u64 },
     NeverThere(StoreErrorKind),
@@ -28,7 +29,6 @@ enum Fate {
 }
 
 impl BucketClient {
-    /// For a process.
     pub fn new(world: World, process: ProcessId) -> BucketClient {
         BucketClient { world, process }
     }
@@ -71,7 +71,7 @@ impl BucketClient {
         }
     }
 
-    /// Sends a request. `effect` happens when it arrives, if it does.
+    /// Sends a request. `effect` runs when it arrives, if it does.
     async fn request<T: Send + 'static>(
         &self,
         action: &'static str,
@@ -114,7 +114,7 @@ impl BucketClient {
         }
     }
 
-    /// The bytes as they arrive at the store.
+    /// Returns the bytes as they arrive at the store, possibly corrupted.
     fn as_stored(&self, bytes: Bytes) -> Bytes {
         let chance = self.world.weather().corrupt_write;
         match !bytes.is_empty() && self.world.strikes(Fault::CorruptWrite, chance) {
@@ -124,7 +124,7 @@ impl BucketClient {
     }
 }
 
-/// The same with a bit flipped.
+/// Returns a copy with one bit flipped.
 pub(crate) fn flipped(world: &World, bytes: &[u8]) -> Bytes {
     let mut bytes = BytesMut::from(bytes);
     let (at, bit) = world.draw(|rng| (rng.below(bytes.len() as u64), rng.below(8)));
@@ -226,7 +226,7 @@ struct Writer {
 }
 
 impl Writer {
-    /// What is there so far may show, later.
+    /// May make a prefix of the written bytes visible later.
     fn leave_half(&mut self) {
         let world = self.client.world.clone();
         let chance = world.weather().half_object;
@@ -275,7 +275,7 @@ impl ObjectWriter for Writer {
     async fn close(mut self: Box<Self>) -> Result<(), StoreError> {
         let world = self.client.world.clone();
         if world.draw(|rng| rng.per_mille(300)) {
-            // A part alone becomes visible, whatever the answer is.
+            // A partial object becomes visible, whatever the response says.
             self.leave_half();
             if self.is_done {
                 return match world.draw(|rng| rng.per_mille(500)) {

@@ -1,4 +1,4 @@
-//! Heads: what they name is there, is what was committed, and is deleted by nobody.
+//! Head invariants: referenced objects exist, hold the committed records, and are never deleted.
 
 use std::ops::Range;
 
@@ -11,15 +11,15 @@ use crate::bucket::Bucket;
 use crate::faults::Fault;
 use crate::simulation::{ProcessId, Simulation};
 
-/// What one head names.
+/// The objects that one head references.
 pub(crate) struct Named {
     pub(crate) entries: Vec<Entry>,
-    /// Keys of everything, its manifest included.
+    /// All referenced keys, including the manifest's.
     pub(crate) keys: Vec<String>,
 }
 
 impl Check {
-    /// A head was accepted.
+    /// Checks a newly committed head.
     pub(crate) fn committed(
         &mut self,
         bucket: &Bucket,
@@ -78,7 +78,7 @@ impl Check {
         }
     }
 
-    /// Reads a head's manifest and pages past all faults and checks their shape.
+    /// Reads a head's manifest and pages, bypassing faults, and checks their structure.
     fn look_into(&self, bucket: &Bucket, head: Head) -> Result<Named, String> {
         let key = keys::manifest(self.cluster, self.key, head.number);
         let stored = |key: &str| {
@@ -101,7 +101,7 @@ impl Check {
             named.push(key);
         }
         entries.extend(&manifest.entries);
-        // Of a page that lies partly below the start, what is below counts for nothing.
+        // A page may straddle the start. Ignore its entries below it.
         entries.retain(|entry| entry.end > head.start);
         named.extend(entries.iter().map(|entry| entry.object_key(self.key)));
         let mut at = entries
@@ -150,7 +150,7 @@ impl Check {
         }
     }
 
-    /// An object holds exactly what was committed, unless we damaged it ourselves.
+    /// Checks that an object holds exactly the committed records, unless the simulator damaged it.
     pub(crate) fn object_is_sound(&mut self, bucket: &Bucket, entry: &Entry) -> Result<(), String> {
         let key = entry.object_key(self.key);
         if self.damaged.contains(&key) {
@@ -179,7 +179,7 @@ impl Check {
         }
     }
 
-    /// Local copies went: what they held is in the tier at this moment.
+    /// Checks that dropped local copies are in the tier at this moment.
     pub(crate) fn dropped(&mut self, bucket: &Bucket, range: Range<Offset>) -> Result<(), String> {
         let head = self
             .head
@@ -201,7 +201,7 @@ impl Check {
         Ok(())
     }
 
-    /// Whether the head, or one of those within the grace, names an object.
+    /// Whether the current head, or one within the grace period, references an object.
     pub(crate) fn names(&mut self, key: &str, now_ms: u64) -> bool {
         self.forget_replaced(now_ms);
         let names = |named: &Named| named.keys.iter().any(|named| named == key);
@@ -210,7 +210,7 @@ impl Check {
 }
 
 impl Simulation {
-    /// An object was deleted by one of us.
+    /// Checks a deletion by a broker process.
     pub(crate) fn check_deletion(&mut self, process: ProcessId, key: &str) {
         let now_ms = self.world.now_ms();
         if self.check.is_deleted {
@@ -230,7 +230,7 @@ impl Simulation {
         }
     }
 
-    /// Damages an object that the head names, behind everybody's back.
+    /// Silently damages an object that the head references.
     pub(crate) fn damage_an_object(&mut self) {
         let entries = self
             .check

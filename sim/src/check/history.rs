@@ -14,12 +14,12 @@ pub(crate) struct History {
 }
 
 impl History {
-    /// Offset behind the last committed record.
+    /// Returns the offset after the last committed record.
     pub(crate) fn end(&self) -> Offset {
         self.end
     }
 
-    /// Takes over what has become committed.
+    /// Records newly committed batches.
     pub(crate) fn follow(&mut self, log: &Log, committed: Offset) -> Result<(), String> {
         while self.end < committed {
             let slice = log.view().read(self.end, committed, 1 << 20);
@@ -35,7 +35,7 @@ impl History {
         Ok(())
     }
 
-    /// Forgets what was never durable.
+    /// Drops the batches that were never durable.
     pub(crate) fn cut(&mut self, end: Offset) {
         if end < self.end {
             self.batches.split_off(&end);
@@ -43,12 +43,12 @@ impl History {
         }
     }
 
-    /// The batch that begins at an offset.
+    /// Returns the batch with this base offset.
     pub(crate) fn batch_at(&self, base: Offset) -> Option<&Batch> {
         self.batches.get(&base)
     }
 
-    /// The first batch of which something lies at or behind an offset, and those behind it.
+    /// Returns the batch that contains `offset` and all later ones.
     pub(crate) fn from(&self, offset: Offset) -> impl Iterator<Item = &Batch> {
         let first = self
             .batches
@@ -61,13 +61,13 @@ impl History {
             .filter(move |batch| batch.header().end_offset() > offset)
     }
 
-    /// Bytes of all whole batches behind an offset.
+    /// Returns the total size of the batches that start at or after `offset`.
     pub(crate) fn bytes_from(&self, offset: Offset) -> u64 {
         let behind = self.batches.range(offset..);
         behind.map(|(_, batch)| batch.bytes().len() as u64).sum()
     }
 
-    /// The bytes from one batch boundary to another; `None` if these are none.
+    /// Returns the bytes between two offsets, or `None` unless both are batch boundaries.
     pub(crate) fn bytes_between(&self, base: Offset, end: Offset) -> Option<Bytes> {
         let mut bytes = Vec::new();
         let mut at = base;

@@ -1,4 +1,4 @@
-//! Reads: the very bytes that were committed, or an error that is true.
+//! Read invariants: a read returns exactly the committed bytes, or a justified error.
 
 use headwater_log::ReadSlice;
 use headwater_record::Offset;
@@ -8,7 +8,7 @@ use super::Check;
 use crate::bucket::Bucket;
 
 impl Check {
-    /// A read from `from` gave these batches.
+    /// Checks the batches that a read at `from` returned.
     pub(crate) fn read(&self, from: Offset, slice: &ReadSlice) -> Result<(), String> {
         let mut rest = &slice.bytes[..];
         let mut at = from;
@@ -33,7 +33,7 @@ impl Check {
         }
     }
 
-    /// A read from `from` out of the tier failed.
+    /// Checks the error of a tier read at `from`.
     pub(crate) fn failed_read(
         &self,
         bucket: &Bucket,
@@ -46,7 +46,7 @@ impl Check {
             TierError::DataLoss { range, object, .. } if self.damaged.contains(object) => {
                 let entries = self.named.values().flat_map(|named| &named.entries);
                 let mut entries = entries.filter(|entry| entry.object_key(self.key) == *object);
-                // A head that is long replaced is not known here any more.
+                // Heads replaced long ago are no longer tracked.
                 let fits = entries
                     .next()
                     .is_none_or(|entry| entry.start <= range.start && range.end <= entry.end);
@@ -55,7 +55,7 @@ impl Check {
                     false => untrue("the range is another"),
                 }
             }
-            // What came over the network falsified is looked at once more, and then may have been so again.
+            // A read corrupted in transit is retried once, and may be corrupted again.
             TierError::DataLoss { object, .. } | TierError::Damaged { object, .. } => {
                 match bucket.falsified(object) > 0 && bucket.get(object).is_some() {
                     true => Ok(()),

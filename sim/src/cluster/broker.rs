@@ -1,4 +1,4 @@
-//! Brokers: a disk that outlives its processes, and how those start and end.
+//! Simulated brokers: a disk that outlives its processes, and how those start and stop.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,20 +27,20 @@ const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(1));
 /// A broker's machine.
 pub(super) struct Broker {
     pub(super) disk: SimDisk,
-    /// How often its host has been booted.
+    /// Number of times the host has booted.
     boots: u64,
     pub(super) process: Option<Process>,
-    /// Where its logs ended when its last process did.
+    /// Log ends when the last process stopped.
     ends: BTreeMap<PartitionKey, Offset>,
-    /// Where they ended when it lost power: what it has below, it has by chance.
+    /// Log ends at the last power loss. Unsynced records below them survived only by chance.
     pub(super) power_lost: BTreeMap<PartitionKey, Offset>,
-    /// Its process does nothing until then.
+    /// The process is paused until this time.
     pub(super) still_until_ms: u64,
-    /// Its disk is slow until then.
+    /// The disk is slow until this time.
     pub(super) slow_until_ms: u64,
 }
 
-/// Names a process. Each start has another one.
+/// Identifies a process. Each start gets a new id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct ProcessId {
     pub(super) broker: BrokerId,
@@ -53,22 +53,22 @@ impl fmt::Display for ProcessId {
     }
 }
 
-/// What a process does by itself.
+/// A process's self-scheduled work.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Step {
-    /// The quorum takes a turn.
+    /// Step the quorum.
     Quorum,
-    /// It asks the metadata for what it needs.
+    /// Propose any metadata commands that the broker needs.
     Wish,
-    /// It makes its partitions what the newest image says.
+    /// Reconcile the partitions with the newest image.
     Reconcile,
-    /// Time has passed for its replicas.
+    /// Tick the replicas.
     Tick,
-    /// The disk has done what it was asked for.
+    /// The disk has finished a sync round.
     Synced,
-    /// The sync marks of that are written.
+    /// The round's sync marks are written.
     Marked,
-    /// It stops, if it can.
+    /// Shut down, if possible.
     Stop,
 }
 
@@ -82,19 +82,20 @@ pub(super) struct Process {
     /// Send time of the last message that the quorum has confirmed, by its own clock. An election does not reset it.
     pub(super) last_confirmed_ms: u64,
     pub(super) lease_ms: u64,
-    /// A newer image is to be carried out.
+    /// A newer image is waiting to be reconciled.
     pub(super) has_news: bool,
-    /// Its registration and its logs, once the metadata know of this start.
+    /// The broker's epoch and logs, once this start is registered.
     pub(super) open: Option<(BrokerEpoch, Storage)>,
-    /// It was told to stop then.
+    /// Time at which shutdown was requested.
     pub(super) stopping_since_ms: Option<u64>,
     pub(super) monitor: Option<Monitor>,
-    /// The disk guard refuses records until then.
+    /// The disk guard rejects records until this time.
     pub(super) full_until_ms: u64,
 }
 
 impl Broker {
-    /// Three to five brokers, the first of which was alone. The others have registered and begin with empty disks.
+    /// Creates three to five brokers. The first bootstraps the quorum; the others are registered
+    /// and start with empty disks.
     pub(super) fn found(rng: &mut Rng) -> BTreeMap<BrokerId, Broker> {
         let count = [3, 3, 4, 5][rng.below(4) as usize];
         let (mut brokers, mut registrations) = (BTreeMap::new(), Vec::new());
@@ -144,7 +145,7 @@ impl Broker {
     }
 }
 
-/// How a start registers, whose incarnation has begun.
+/// Builds the registration of a start whose incarnation is recorded.
 pub(super) fn registration(identity: &Identity) -> RegisterBroker {
     let storage = identity.storage();
     RegisterBroker {
@@ -160,7 +161,7 @@ pub(super) fn registration(identity: &Identity) -> RegisterBroker {
 }
 
 impl Process {
-    /// Its monotonic clock begins with it.
+    /// The monotonic clock starts with the process.
     pub(super) fn now(&self, now_ms: u64) -> Now {
         Now {
             monotonic_ms: 1 + now_ms - self.started_ms,
@@ -168,7 +169,8 @@ impl Process {
         }
     }
 
-    /// Whether the quorum may have given it up: some time before that does, as no two clocks run alike.
+    /// Whether the lease has expired. That happens shortly before the quorum fences the broker, to
+    /// allow for clock drift.
     pub(super) fn is_cut_off(&self, now_ms: u64) -> bool {
         lease::is_expired(self.lease_ms, self.now(now_ms).monotonic_ms)
     }
@@ -190,7 +192,7 @@ impl Process {
         self.open.as_mut().map(|(_, storage)| storage)
     }
 
-    /// Under its registration, once the metadata know of this start.
+    /// Returns the broker's id and epoch, once this start is registered.
     pub(super) fn peer(&self) -> Option<Peer> {
         let (epoch, _) = self.open.as_ref()?;
         let (broker, epoch) = (self.id.broker, *epoch);
@@ -207,14 +209,14 @@ impl Simulation {
         self.process(broker)?.storage()
     }
 
-    /// How long a broker does nothing, if it stands still.
+    /// Returns the remaining pause, if the broker is paused.
     pub(super) fn stands_still_for(&mut self, broker: BrokerId) -> Option<u64> {
         let until_ms = self.brokers[&broker].still_until_ms;
         let wait_ms = until_ms.checked_sub(self.now_ms).filter(|ms| *ms > 0)?;
         Some(wait_ms + self.rng.below(5))
     }
 
-    /// Has a process go on later.
+    /// Schedules a step of a process.
     pub(super) fn later(&mut self, process: ProcessId, delay_ms: u64, step: Step) {
         self.after(delay_ms, Event::Go(process, step));
     }
@@ -254,7 +256,7 @@ impl Simulation {
         }
     }
 
-    /// Starts a process with what is on the broker's disk.
+    /// Starts a process from the broker's disk.
     pub(super) fn start(&mut self, id: BrokerId) {
         let (number, incarnation) = (self.check.counts.starts, IncarnationId(self.rng.uuid()));
         let broker = self.brokers.get_mut(&id).expect("it is one of them");
@@ -293,7 +295,8 @@ impl Simulation {
         }
     }
 
-    /// The process is gone, and with the host's power what was not synced. The broker starts again later.
+    /// Kills the process, and on a power loss also drops unsynced writes. The broker restarts
+    /// later.
     pub(super) fn end(&mut self, id: BrokerId, loses_power: bool) {
         let survival = Survival::Seeded(self.rng.bits());
         let has_synced = self.rng.below(2) == 0;
@@ -302,7 +305,7 @@ impl Simulation {
         let process = broker.process.take();
         if let Some((_, mut storage)) = process.and_then(|process| process.open) {
             broker.ends = storage.ends();
-            // What the disk was about to do may be done.
+            // A sync in progress may have completed.
             if has_synced {
                 storage.run_round();
             }
@@ -320,7 +323,8 @@ impl Simulation {
         self.after(back_ms, Event::Start(id));
     }
 
-    /// Brings a clean stop forward: others lead, all is answered and on the disk.
+    /// Advances a clean shutdown, which completes once other brokers lead and all requests are
+    /// completed and synced.
     fn stop_if_done(&mut self, id: BrokerId) -> bool {
         let now_ms = self.now_ms;
         let process = self.process(id).expect("it goes on");
@@ -338,7 +342,7 @@ impl Simulation {
             return false;
         };
         if !storage.is_idle() {
-            // It waits for others that do not come: whoever has told it to stop loses patience.
+            // It is waiting for unresponsive brokers, so it is killed after the shutdown timeout.
             let is_late = since_ms + 10_000 < now_ms;
             if is_late {
                 self.end(id, false);

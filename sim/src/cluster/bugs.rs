@@ -1,8 +1,8 @@
-//! Bugs of replication and of the quorum that can be planted, by name.
+//! The replication and quorum bugs that can be planted.
 
 use headwater_log::planted::Bug;
 
-/// Every bug, by the name of the command line.
+/// Every bug with its command-line name.
 pub const BUGS: &[(&str, Bug)] = &[
     ("high-watermark-ahead", Bug::HighWatermarkAhead),
     ("divergence-ignored", Bug::DivergenceIgnored),

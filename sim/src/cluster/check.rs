@@ -1,4 +1,4 @@
-//! Knows all that was ever committed, of the metadata and of partitions, and finds out who says otherwise.
+//! Tracks all committed metadata and records, and detects any broker that contradicts them.
 
 mod committed;
 mod counts;
@@ -24,22 +24,22 @@ type Decision = (u64, Option<Result<Applied, Refused>>);
 
 #[derive(Default)]
 pub(super) struct Check {
-    /// The newest that any broker has.
+    /// The newest image that any broker has.
     pub(super) image: Arc<Image>,
     applied: u64,
-    /// By the index of the last entry in them.
+    /// Images by the index of their last applied entry.
     images: BTreeMap<u64, Arc<Image>>,
-    /// Terms and outcomes of all entries that are committed, by index.
+    /// Term and result of every committed entry, by index.
     decisions: BTreeMap<u64, Decision>,
-    /// The last entry that was known to be committed at a time.
+    /// The highest committed index at each time.
     committed_at: BTreeMap<u64, u64>,
-    /// Who has led the quorum, by term.
+    /// The quorum's leader in each term.
     quorum_leaders: BTreeMap<u64, BrokerId>,
     partitions: BTreeMap<PartitionKey, Committed>,
     pub(super) counts: Counts,
 }
 
-/// All partitions of users' topics.
+/// Returns all partitions of user topics.
 pub(super) fn partitions(image: &Image) -> impl Iterator<Item = (PartitionKey, &Partition)> {
     image.topics().flat_map(|topic| {
         let numbered = (0..).zip(&topic.partitions);
@@ -48,7 +48,7 @@ pub(super) fn partitions(image: &Image) -> impl Iterator<Item = (PartitionKey, &
 }
 
 impl Check {
-    /// A broker has applied an entry: it is the same everywhere, and had the same outcome.
+    /// Checks that an applied entry has the same term and result on every broker.
     pub(super) fn decided(
         &mut self,
         now_ms: u64,
@@ -65,8 +65,8 @@ impl Check {
         self.committed_at.insert(now_ms, last);
     }
 
-    /// What a broker knows after a turn of the quorum: all that was committed before `informed_ms`. Returns the partitions
-    /// that are others than before, if nobody has known as much.
+    /// Checks a broker after a quorum step: it has everything committed before `informed_ms`. If
+    /// its image is the newest so far, returns the changed partitions.
     pub(super) fn metadata(
         &mut self,
         broker: BrokerId,
@@ -109,7 +109,7 @@ impl Check {
         changed
     }
 
-    /// Who has led the quorum last.
+    /// Returns the quorum's most recent leader.
     pub(super) fn quorum_leader(&self) -> Option<BrokerId> {
         self.quorum_leaders.values().next_back().copied()
     }
@@ -118,20 +118,20 @@ impl Check {
         self.partitions.entry(key).or_default()
     }
 
-    /// A replica has taken a turn: what it takes for committed is what all others do.
+    /// Checks after a step that a replica's committed records match those of all others.
     pub(super) fn replica(&mut self, broker: BrokerId, key: PartitionKey, slot: &mut Slot) {
         let committed = self.partitions.entry(key).or_default();
         if let Some(partition) = self.image.partition(key) {
             committed.loss_epoch = partition.loss_epoch;
         }
-        // Else it has not heard that what it knows is lost.
+        // Otherwise the replica does not know of the loss yet.
         if slot.role.epoch() >= committed.loss_epoch {
             committed.compare(broker, slot);
         }
     }
 
-    /// A replica is told to lead: it has all that is committed, unless some of it may be lost. Returns the first batch that
-    /// is.
+    /// Checks that a new leader has all committed records, unless a loss is allowed. Returns the
+    /// first lost batch.
     pub(super) fn leads(
         &mut self,
         key: PartitionKey,
@@ -147,7 +147,7 @@ impl Check {
         lost
     }
 
-    /// A broker tells a producer that a batch is stored.
+    /// Checks a broker's acknowledgement of a batch.
     pub(super) fn confirmed(
         &mut self,
         by: ProcessId,
@@ -166,7 +166,7 @@ impl Check {
         self.committed(key).resume_points.extend(start);
     }
 
-    /// A producer has heard that.
+    /// Checks an acknowledgement that a producer has received.
     pub(super) fn heard(&mut self, produce: &Produce, offset: Offset) {
         self.counts.acked_records += u64::from(produce.batch.header().record_count);
         let committed = self.partitions.entry(produce.key).or_default();

@@ -1,4 +1,4 @@
-//! Producers and consumers, and what they hear.
+//! Simulated producers and consumers.
 
 mod consumer;
 mod producer;
@@ -7,7 +7,7 @@ pub(super) use self::consumer::{Consumer, Read, ReadAnswer};
 pub(super) use self::producer::{Produce, Produced, Producer, batch_name};
 use super::simulation::Simulation;
 
-/// What a client hears from a broker.
+/// A broker's response to a client.
 pub(super) enum Answer {
     Produced(Produced),
     Read(ReadAnswer),

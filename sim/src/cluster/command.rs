@@ -1,4 +1,4 @@
-//! Seeds of clusters from the command line.
+//! Runs cluster seeds from the command line.
 #![expect(clippy::print_stdout, reason = "a program for a terminal")]
 
 use std::ops::{ControlFlow, Range};
@@ -10,11 +10,12 @@ use headwater_log::planted::Bug;
 use super::{Counts, run};
 use crate::seeds;
 
-/// With so many seeds, four of five have to count and every fault has to strike.
+/// From this many seeds on, four in five must have enough coverage and every fault must be
+/// injected.
 const SEEDS_THAT_PROVE: u64 = 100;
 
-/// Runs seeds, with a bug if there is one, until something is found. Says what, how many seeds count, and what struck how
-/// often.
+/// Runs seeds, optionally with a planted bug, until one fails. Prints the failure, the coverage and
+/// the fault counts.
 pub fn run_seeds(
     range: Range<u64>,
     threads: Option<usize>,

@@ -1,4 +1,4 @@
-//! What goes wrong.
+//! Fault injection for clusters.
 
 use clap::ValueEnum;
 use headwater_core::ids::{BrokerId, TopicId};
@@ -11,34 +11,34 @@ use super::network::Rates;
 use super::simulation::{Event, Simulation};
 use crate::rng::Rng;
 
-/// Everything that can go wrong, counted at the victim.
+/// The kinds of fault, counted when they take effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(super) enum Fault {
     /// A message got lost.
     MessageLost,
-    /// A message came twice.
+    /// A message was duplicated.
     MessageRepeated,
-    /// A message came after later ones.
+    /// A message was delayed past later ones.
     MessageLate,
-    /// A broker lost power, and what it had not synced.
+    /// A broker lost power and its unsynced writes.
     PowerLost,
     /// All brokers lost power at once.
     AllPowerLost,
     /// A process was killed.
     Killed,
-    /// A process stood still for up to 15 seconds.
+    /// A process was paused for up to 15 seconds.
     StoodStill,
-    /// A broker was stopped cleanly, after it had handed its leaderships over.
+    /// A broker shut down cleanly after transferring its leaderships.
     Stopped,
-    /// A broker reached no other one, and no other one it.
+    /// A broker was partitioned from all others in both directions.
     CutOff,
-    /// A broker reached no other one, or no other one it.
+    /// A broker was partitioned from all others in one direction.
     CutInOneDirection,
-    /// Two brokers did not reach each other.
+    /// The link between two brokers was cut.
     CutBetweenTwo,
     /// A disk took up to three seconds for a sync.
     DiskSlow,
-    /// A disk guard refused records.
+    /// A disk guard rejected records.
     DiskFull,
     /// A broker's records did not reach its followers, but its small messages did.
     LargeMessagesLost,
@@ -52,14 +52,15 @@ pub(super) enum Fault {
     PartitionReassigned,
     /// Preferred leaders were elected.
     LeadersElected,
-    /// A topic was deleted. Another one comes in its place.
+    /// A topic was deleted and will be recreated.
     TopicDeleted,
 }
 
-/// Which faults a run has: one that is always there hides what only shows without it.
+/// The faults enabled for a run. A fault that is always on would hide bugs that appear only without
+/// it.
 pub(super) struct Weather {
     pub(super) network: Rates,
-    /// Those that strike a broker or a topic.
+    /// The faults that hit a broker or a topic.
     strikes: Vec<Fault>,
     pause_ms_max: u64,
 }
@@ -83,7 +84,7 @@ impl Weather {
         let all = Fault::value_variants().iter().copied();
         let others = all.filter(|fault| !of_messages.contains(fault));
         let mut strikes: Vec<Fault> = others.filter(|_| rng.per_mille(500)).collect();
-        // Without any of these nobody else ever leads.
+        // Without one of these, leadership would never change.
         let of_processes = [Fault::PowerLost, Fault::Killed, Fault::StoodStill];
         strikes.push(of_processes[rng.below(3) as usize]);
         Weather {
@@ -95,7 +96,7 @@ impl Weather {
 }
 
 impl Simulation {
-    /// Something goes wrong, unless that is over.
+    /// Injects a fault, unless faults have ended.
     pub(super) fn strike(&mut self) {
         let count = self.weather.strikes.len() as u64;
         if count == 0 {
@@ -111,7 +112,7 @@ impl Simulation {
         self.after(pause_ms, Event::Strike);
     }
 
-    /// Who leads something, more often than others.
+    /// Picks a broker, preferring leaders.
     fn victim(&mut self) -> BrokerId {
         let (image, any) = (self.check.image.clone(), self.any_broker());
         let partitions = image.topics().flat_map(|topic| &topic.partitions);
@@ -125,7 +126,7 @@ impl Simulation {
         }
     }
 
-    /// Whether the victim was there to be struck.
+    /// Applies a fault, and returns whether it took effect.
     fn strikes(&mut self, fault: Fault, victim: BrokerId) -> bool {
         let (now_ms, long_ms) = (self.now_ms, self.rng.within(1_000, 15_000));
         let others = self.brokers.keys().copied().filter(|id| *id != victim);
@@ -242,7 +243,7 @@ impl Simulation {
         true
     }
 
-    /// Nothing goes wrong any more.
+    /// Stops injecting faults and heals the active ones.
     pub(super) fn end_faults(&mut self) {
         self.note(format_args!("faults end"));
         self.weather.strikes.clear();

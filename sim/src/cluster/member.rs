@@ -1,4 +1,4 @@
-//! A broker's part in the quorum, and what it asks the metadata for. Commands may get lost: whoever needs one asks again.
+//! A broker's Raft node and the commands it proposes. Commands may be lost, so proposers retry.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use super::network::Message;
 use super::simulation::Simulation;
 
 impl Simulation {
-    /// The quorum's member on a broker takes a turn, if the broker runs.
+    /// Steps a broker's Raft node, if the broker is running.
     pub(super) fn quorum_turn(&mut self, id: BrokerId, inputs: Vec<Input>) {
         let (now_ms, random) = (self.now_ms, self.rng.bits());
         let Some(process) = self.process(id) else {
@@ -38,7 +38,7 @@ impl Simulation {
             match output {
                 Output::Send { to, message } => self.send(id, to, Message::Quorum(message)),
                 Output::Decided { at, result } => self.check.decided(self.now_ms, at, result),
-                // Whoever has asked asks again.
+                // The proposer retries.
                 Output::Placed { .. } | Output::NotLeader { .. } => {}
             }
         }
@@ -52,7 +52,7 @@ impl Simulation {
         }
     }
 
-    /// Whoever is in sync or eligible has all that is committed.
+    /// Checks that all in-sync and eligible replicas have every committed record.
     fn check_candidates(&mut self, key: PartitionKey, partition: &Partition) {
         let Some(last) = self.check.committed(key).last(partition.loss_epoch) else {
             return;
@@ -70,7 +70,7 @@ impl Simulation {
         }
     }
 
-    /// There is another image, which is carried out soon.
+    /// Schedules the reconciliation of a new image.
     fn hear_news(&mut self, id: BrokerId) {
         let delay_ms = match self.rng.below(50) {
             0 => self.rng.below(1_000),
@@ -83,7 +83,7 @@ impl Simulation {
         }
     }
 
-    /// Brings a command to whoever leads the quorum, as far as this broker knows.
+    /// Sends a command to the quorum's leader, as far as this broker knows it.
     pub(super) fn propose(&mut self, id: BrokerId, command: &Command) {
         let now_ms = self.now_ms;
         let Some(process) = self.process(id) else {
@@ -100,13 +100,13 @@ impl Simulation {
         }
     }
 
-    /// Puts a command into the quorum's log, if this broker leads it.
+    /// Appends a command to the Raft log, if this broker is the leader.
     pub(super) fn place(&mut self, id: BrokerId, command: EncodedCommand) {
         let ticket = Ticket(0);
         self.quorum_turn(id, vec![Input::Propose { ticket, command }]);
     }
 
-    /// Proposes what a broker needs at present.
+    /// Proposes the commands that a broker currently needs.
     pub(super) fn wish(&mut self, id: BrokerId) {
         for command in self.wishes(id) {
             self.propose(id, &command);
@@ -122,7 +122,7 @@ impl Simulation {
         };
         let is_stopping = process.stopping_since_ms.is_some();
         let storage = process.storage().expect("it has registered");
-        // What was carried out: only who has its partitions open can be of use.
+        // Use the reconciled image: a broker is only useful once its partitions are open.
         let image = storage.image.clone();
         let own = image.broker(id).expect("it has registered");
         let mut wishes = Vec::new();

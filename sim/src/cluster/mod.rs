@@ -1,9 +1,10 @@
-//! Whole clusters in virtual time: three to five brokers that agree on leaders, copy records from each other and serve
-//! clients, on disks that lose power and over a network that loses, delays, repeats and swaps messages.
+//! Whole clusters in virtual time: three to five brokers that elect leaders, replicate records and
+//! serve clients. Disks lose power, and the network drops, delays, duplicates and reorders
+//! messages.
 //!
-//! What runs is `headwater_core` (`quorum`, `metadata`, `replica`) and `headwater_log` as they are. What the broker's shell
-//! does around them is in `member.rs`, `storage.rs`, `turn.rs` and `replication.rs`. `check/` knows all that was ever committed; the
-//! code under test does not.
+//! It runs the production code of `headwater_core` (`quorum`, `metadata`, `replica`) and
+//! `headwater_log`. `member.rs`, `storage.rs`, `turn.rs` and `replication.rs` stand in for the
+//! broker's shell. `check/` knows everything ever committed; the code under test does not.
 
 mod broker;
 pub mod bugs;
@@ -33,17 +34,14 @@ pub use self::check::Counts;
 use self::simulation::Simulation;
 use crate::trace::Trace;
 
-/// How a run went.
 pub struct Outcome {
-    /// What was found that must not be, if anything was.
+    /// The invariant violation, if any.
     pub failure: Option<String>,
-    /// What the run has seen.
     pub counts: Counts,
-    /// What happened.
     pub trace: Trace,
 }
 
-/// Runs a seed, with a bug if one is to be planted. Whatever is found is a panic.
+/// Runs a seed, optionally with a planted bug. Violations are caught as panics.
 pub fn run(seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
     planted::plant(bug);
     let mut simulation = Simulation::new(seed, keep_trace);

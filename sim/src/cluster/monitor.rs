@@ -1,4 +1,4 @@
-//! Each broker checks itself, as `broker/src/startup/monitor.rs` has it.
+//! Each broker's self-check, modelled on `broker/src/startup/monitor.rs`.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::monitor::{Monitor, Observation};

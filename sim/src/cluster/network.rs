@@ -1,4 +1,4 @@
-//! What brokers and clients send each other, and what becomes of it on the way.
+//! Messages between brokers and clients, and their faults in transit.
 
 use std::collections::BTreeSet;
 
@@ -12,22 +12,22 @@ use super::clients::{Answer, Produce, Read};
 use super::faults::Fault;
 use super::simulation::{Event, Simulation};
 
-/// What reaches a broker.
+/// A message to a broker.
 #[derive(Clone)]
 pub(super) enum Message {
     Quorum(quorum::Message),
-    /// For whoever leads the quorum.
+    /// For the quorum's leader.
     Command(EncodedCommand),
-    /// A follower says what it needs and how far it has got.
+    /// A follower's fetch position and progress.
     Fetch {
         key: PartitionKey,
         by: Peer,
         process: ProcessId,
         fetch: replica::Fetch,
-        /// It needs an answer.
+        /// Whether the follower expects a response.
         asks: bool,
     },
-    /// Its leader answers the process that has asked.
+    /// The leader's response to the fetching process.
     Records(ProcessId, PartitionKey, replica::Records),
     Diverged(ProcessId, PartitionKey, replica::Diverged),
     Produce(Produce),
@@ -36,15 +36,15 @@ pub(super) enum Message {
 
 #[derive(Clone)]
 pub(super) struct Envelope {
-    /// `None`: a client.
+    /// `None` for a client.
     from: Option<BrokerId>,
     to: BrokerId,
-    /// Which process has it in its buffers, and does not look at them.
+    /// The paused process in whose socket buffer the message waits.
     waits_for: Option<ProcessId>,
     message: Message,
 }
 
-/// How often something becomes of a message, in 1,000 cases.
+/// Message fault rates, per mille.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Rates {
     pub(super) lost: u64,
@@ -55,7 +55,7 @@ pub(super) struct Rates {
 #[derive(Default)]
 pub(super) struct Network {
     pub(super) rates: Rates,
-    /// From one broker to another one, nothing arrives.
+    /// Directed links that drop all messages.
     cut: BTreeSet<(BrokerId, BrokerId)>,
     /// Records from these brokers do not arrive, but small messages do.
     pub(super) loses_records: BTreeSet<BrokerId>,
@@ -74,7 +74,7 @@ impl Network {
         !self.cut.contains(&(from, to)) && !self.loses_records.contains(&from)
     }
 
-    /// Everything arrives soon, and once.
+    /// Heals all network faults.
     pub(super) fn mend_all(&mut self) {
         *self = Network::default();
     }
@@ -105,8 +105,8 @@ impl Simulation {
         }
     }
 
-    /// A client asks. What it sends on one connection arrives in order: not before `after_ms`, and the time at which it does
-    /// is returned.
+    /// Sends a client request. A connection is ordered, so it arrives after `after_ms`. Returns the
+    /// arrival time.
     pub(super) fn ask(&mut self, to: BrokerId, after_ms: u64, message: Message) -> u64 {
         let arrives_ms = (self.now_ms + self.delay_ms()).max(after_ms + 1);
         let envelope = Envelope {
@@ -119,7 +119,7 @@ impl Simulation {
         arrives_ms
     }
 
-    /// A client is answered.
+    /// Sends a response to a client.
     pub(super) fn answer(&mut self, answer: Answer) {
         let delay_ms = self.delay_ms();
         if !self.meets(Fault::MessageLost, self.network.rates.lost) {

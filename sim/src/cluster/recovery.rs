@@ -1,4 +1,4 @@
-//! What has to be there again by itself once nothing goes wrong any more.
+//! The state that a cluster must recover by itself once faults have ended.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Condition;
@@ -8,8 +8,8 @@ use super::check::partitions;
 use super::simulation::Simulation;
 
 impl Simulation {
-    /// Whether all is well: brokers, leaders, in-sync sets, equal replicas, and clients that wait for nothing. Says what is
-    /// missing if not.
+    /// Checks that brokers are live, partitions have leaders, full ISRs and equal replicas, and no
+    /// client is waiting. The error describes what is missing.
     pub(super) fn has_recovered(&mut self) -> Result<(), String> {
         let image = self.check.image.clone();
         for id in self.brokers.keys() {
@@ -49,7 +49,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// Whether a replica holds what is committed and nothing else.
+    /// Checks that a replica holds exactly the committed records.
     fn has_all(&mut self, id: BrokerId, key: PartitionKey) -> Result<(), String> {
         let end = self.check.committed(key).end;
         let storage = self.storage(id).ok_or("a broker is not there")?;

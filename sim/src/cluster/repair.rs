@@ -1,4 +1,5 @@
-//! Damaged replicas are discarded and copied again, as `broker/src/metadata/reconcile/repair.rs` has it.
+//! Discards and re-replicates damaged replicas, modelled on
+//! `broker/src/metadata/reconcile/repair.rs`.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Command, Condition, Repair, ReportReplicas};
@@ -7,7 +8,7 @@ use headwater_core::replica::{Agreement, Disposal};
 use super::simulation::Simulation;
 
 impl Simulation {
-    /// Whether the broker had a replica to be damaged.
+    /// Marks one of the broker's replicas as damaged. Returns whether it had one.
     pub(super) fn damage_replica(&mut self, id: BrokerId) -> bool {
         let any = self.rng.bits() as usize;
         let slot = self.storage(id).and_then(|storage| {

@@ -11,10 +11,10 @@ use super::broker::ProcessId;
 use super::network::Message;
 use super::simulation::Simulation;
 
-/// Bytes of records in one answer.
+/// Maximum size of the records in one response.
 const ANSWER_BYTES: usize = 4_000;
 
-/// What a replica asks its leader for, and what its own followers have said last.
+/// A replica's current fetch, and the latest reports of its own followers.
 #[derive(Default)]
 pub(super) struct Following {
     fetch: Option<Fetch>,
@@ -25,14 +25,14 @@ struct Report {
     by: Peer,
     process: ProcessId,
     fetch: Fetch,
-    /// It waits for an answer.
+    /// Whether the follower is waiting for a response.
     asks: bool,
-    /// High watermark and log start, as it knows them.
+    /// The high watermark and log start last sent to the follower.
     told: (Offset, Offset),
 }
 
 impl Following {
-    /// What followers have said last.
+    /// Returns the followers' latest reports as inputs.
     pub(super) fn reports(&self) -> Vec<Input> {
         let reports = self.reports.values();
         let reports = reports.map(|&Report { by, fetch, .. }| Input::Fetched { by, fetch });
@@ -41,7 +41,7 @@ impl Following {
 }
 
 impl Simulation {
-    /// A follower needs something else, or has stored more.
+    /// Sends a follower's changed fetch position or progress.
     pub(super) fn fetch(&mut self, id: BrokerId, key: PartitionKey, fetch: Fetch) {
         let storage = self.storage(id).expect("it has just taken a turn");
         let slot = storage.slots.get_mut(&key).expect("it is open");
@@ -50,7 +50,7 @@ impl Simulation {
         self.ask_leader(id, key, fetch, asks);
     }
 
-    /// Messages get lost: a follower says all again now and then.
+    /// Resends a follower's fetch periodically, because messages get lost.
     pub(super) fn fetch_again(&mut self, id: BrokerId, key: PartitionKey) {
         let storage = self.storage(id).expect("it is open");
         let slot = &storage.slots[&key];
@@ -75,7 +75,7 @@ impl Simulation {
         }
     }
 
-    /// A follower has asked or reported.
+    /// Handles a follower's fetch or progress report on the leader.
     pub(super) fn fetched(
         &mut self,
         id: BrokerId,
@@ -98,7 +98,7 @@ impl Simulation {
             process,
             fetch,
             asks: asks || known.as_ref().is_some_and(|known| known.asks),
-            // Who asks again may not have got what it was told.
+            // A follower that repeats its request may have missed the last response.
             told: known
                 .filter(|_| !asks)
                 .map(|known| known.told)
@@ -108,7 +108,8 @@ impl Simulation {
         self.turn(id, key, vec![Input::Fetched { by, fetch }]);
     }
 
-    /// Tells followers what there is for them. Another high watermark comes with the next records, or when `tells_bounds`.
+    /// Responds to waiting followers. A new high watermark is sent with the next records, or alone
+    /// if `tells_bounds` is set.
     pub(super) fn answer_followers(&mut self, id: BrokerId, key: PartitionKey, tells_bounds: bool) {
         let now_ms = self.now_ms;
         let process = self.process(id).expect("it is up");
@@ -174,7 +175,7 @@ impl Simulation {
         }
     }
 
-    /// The leader's answer reaches only the process that has asked.
+    /// Delivers the leader's response, only to the process that fetched.
     pub(super) fn fetch_answered(&mut self, process: ProcessId, key: PartitionKey, input: Input) {
         let present = self.process(process.broker).map(|present| present.id);
         if present == Some(process) {

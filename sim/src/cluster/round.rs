@@ -1,4 +1,5 @@
-//! What becomes durable together, off the turns: as `broker/src/partition/syncer.rs` has it, on one thread.
+//! Sync rounds, which make writes durable outside the replicas' steps. Modelled on
+//! `broker/src/partition/syncer.rs`, on one thread.
 
 use std::collections::BTreeSet;
 
@@ -18,19 +19,19 @@ pub(super) struct Round {
     pub(super) starts: Vec<StartJob>,
 }
 
-/// One round after the other.
+/// Runs one round at a time.
 #[derive(Default)]
 pub(super) struct Rounds {
-    /// What the next one has beside logs to sync.
+    /// The next round's jobs other than log syncs.
     pub(super) next: Round,
-    /// Partitions that asked for a sync.
+    /// Partitions that requested a sync.
     unsynced: BTreeSet<PartitionKey>,
-    /// Partitions with a log that has to be cut.
+    /// Partitions whose log must be truncated.
     cuts: BTreeSet<PartitionKey>,
     running: Option<Round>,
     /// Synced ends whose marks are not written yet.
     marks: Vec<(PartitionKey, Offset)>,
-    /// The round before synced files: their marks are to be synced, as no journal holds them.
+    /// The previous round synced files, whose marks must be synced because no journal holds them.
     marks_are_due: bool,
 }
 
@@ -43,7 +44,7 @@ impl Rounds {
         self.cuts.insert(key);
     }
 
-    /// A partition is closed.
+    /// Drops the pending work of a closed partition.
     pub(super) fn forget(&mut self, key: PartitionKey) {
         self.next.epochs.retain(|job| job.key != key);
         self.next.starts.retain(|job| job.key != key);
@@ -51,7 +52,7 @@ impl Rounds {
         self.cuts.remove(&key);
     }
 
-    /// Whether the disk is about no log's files at present.
+    /// Whether no round is touching any log's files.
     pub(super) fn are_idle(&self) -> bool {
         self.running.is_none() && self.marks.is_empty()
     }
@@ -84,7 +85,7 @@ impl Round {
 }
 
 impl Storage {
-    /// Does what the disk was asked for, if anything.
+    /// Runs the pending round, if any.
     pub(super) fn run_round(&mut self) -> Option<Round> {
         let round = self.rounds.running.take()?;
         let synced = round.run(&self.env, self.rounds.marks_are_due);
@@ -94,7 +95,7 @@ impl Storage {
 }
 
 impl Simulation {
-    /// Hands all that waits to the disk, unless it is busy: then it is the next group.
+    /// Starts a round with all pending work. If one is running, the work waits for the next.
     pub(super) fn begin_round(&mut self, id: BrokerId) {
         let Some(storage) = self.storage(id) else {
             return;
@@ -109,7 +110,7 @@ impl Simulation {
             slot.replica.truncate().expect("the disk is well");
         }
         if !cuts.is_empty() {
-            // What follows from it, a turn says, and the round begins with the last one.
+            // Step the truncated replicas to get their outputs. The last step starts the round.
             self.check.counts.cuts += cuts.len() as u64;
             return cuts
                 .into_iter()
@@ -133,7 +134,7 @@ impl Simulation {
         self.later(process, delay_ms, Step::Synced);
     }
 
-    /// A round is done.
+    /// Completes a round.
     pub(super) fn synced(&mut self, id: BrokerId) {
         let storage = self.storage(id).expect("it has a round");
         let round = storage.run_round().expect("one was begun");
@@ -156,7 +157,7 @@ impl Simulation {
         }
     }
 
-    /// The sync marks of the last round are written, and synced with a later one.
+    /// Writes the last round's sync marks. A later round syncs them.
     pub(super) fn marked(&mut self, id: BrokerId) {
         let (syncs_marks, is_long) = (self.rng.below(4) == 0, self.rng.below(10) == 0);
         let storage = self.storage(id).expect("it has marks to write");

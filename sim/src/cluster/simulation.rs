@@ -1,4 +1,4 @@
-//! Time, dice and the queue: one event happens after the other.
+//! The event loop: virtual time, randomness and the event queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -13,35 +13,34 @@ use super::network::{Envelope, Network};
 use crate::rng::Rng;
 use crate::trace::Trace;
 
-/// How long faults strike.
+/// Range of the duration of the fault phase.
 const FAULTS_MS: (u64, u64) = (45_000, 70_000);
-/// Records come for so long after the last fault.
+/// Producers continue for this long after the last fault.
 const CALM_MS: u64 = 4_000;
-/// By then everything has come back by itself.
+/// Deadline for the cluster to recover by itself.
 const RECOVERY_MS: u64 = 60_000;
 
-/// What happens at some time.
+/// A scheduled event.
 pub(super) enum Event {
     /// A message reaches a broker.
     Arrive(Envelope),
-    /// A client is answered.
+    /// A response reaches a client.
     Hear(Answer),
-    /// A process goes on. It may be gone by then.
+    /// A process runs a step, if it still exists.
     Go(ProcessId, Step),
-    /// A broker starts again.
+    /// A broker restarts.
     Start(BrokerId),
     Produce(usize),
     Consume(usize),
     /// Topics are created if there are too few.
     LookAfterTopics,
     Strike,
-    /// One broker reaches another one again.
+    /// A directed link is healed.
     Mend(BrokerId, BrokerId),
     /// A broker's large messages arrive again.
     MendMtu(BrokerId),
 }
 
-/// A run.
 pub(super) struct Simulation {
     pub(super) now_ms: u64,
     pub(super) rng: Rng,
@@ -53,7 +52,7 @@ pub(super) struct Simulation {
     pub(super) brokers: BTreeMap<BrokerId, Broker>,
     pub(super) producers: Vec<Producer>,
     pub(super) consumers: Vec<Consumer>,
-    /// Producers begin nothing new.
+    /// Whether producers have stopped creating batches.
     pub(super) is_quiet: bool,
     /// Topics from which a replica may have been removed.
     pub(super) shrunk: BTreeSet<TopicId>,
@@ -89,7 +88,7 @@ impl Simulation {
         simulation
     }
 
-    /// Faults, then none until all is well.
+    /// Runs the fault phase, then runs without faults until the cluster has recovered.
     pub(super) fn run(&mut self) {
         let faults_ms = self.rng.within(FAULTS_MS.0, FAULTS_MS.1);
         self.run_until(faults_ms);
@@ -137,7 +136,7 @@ impl Simulation {
         self.trace.line(self.now_ms, line);
     }
 
-    /// Any broker, up or not.
+    /// Picks a random broker, running or not.
     pub(super) fn any_broker(&mut self) -> BrokerId {
         BrokerId(1 + self.rng.below(self.brokers.len() as u64) as u32)
     }

@@ -1,4 +1,4 @@
-//! A broker's partitions: opened, closed and told to lead or to follow as the metadata have it.
+//! A broker's partitions: opened, closed and given roles according to the metadata.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,38 +21,37 @@ use super::replication::Following;
 use super::round::Rounds;
 use super::simulation::Simulation;
 
-/// Small, so that its blocks take turns.
+/// Small, so that journal blocks get reused.
 const JOURNAL_LIMITS: JournalLimits = JournalLimits {
     block_bytes: 256 << 10,
     files_max: 16,
 };
 
-/// What stands on an opened data directory.
+/// The state of an opened data directory.
 pub(super) struct Storage {
     pub(super) env: LogEnv,
     trash: Trash,
-    /// Topics of which nothing is left here.
+    /// Deleted topics whose local files are gone.
     pub(super) gone: BTreeSet<Uuid>,
     /// Topics whose partitions are closed and whose files wait for the disk to be idle.
     leaving: BTreeSet<Uuid>,
-    /// What was carried out.
+    /// The last reconciled image.
     pub(super) image: Arc<Image>,
     pub(super) slots: BTreeMap<PartitionKey, Slot>,
     pub(super) rounds: Rounds,
     pub(super) next_ticket: u64,
 }
 
-/// A replica.
 pub(super) struct Slot {
     pub(super) replica: Replica,
     config: ReplicaConfig,
-    /// As it was told last.
+    /// The most recently assigned role.
     pub(super) role: Role,
-    /// Everything below was compared with what is committed.
+    /// Everything below this was compared with the committed history.
     pub(super) compared: Offset,
     pub(super) following: Following,
     pub(super) condition: Condition,
-    /// Who waits for answers.
+    /// Appends awaiting a response.
     pub(super) appends: BTreeMap<Ticket, Produce>,
 }
 
@@ -80,7 +79,7 @@ fn replica_config(image: &Image, topic: &Topic) -> ReplicaConfig {
     }
 }
 
-/// The partitions of an image of which a broker is a replica, or still has a `stored` log.
+/// Returns the partitions for which a broker is a replica or still has a `stored` log.
 fn held(image: &Image, own: BrokerId, stored: Vec<PartitionKey>) -> Vec<(PartitionKey, &Topic)> {
     let all = image.all_partitions();
     all.filter(|(key, partition)| partition.replicas.contains(&own) || stored.contains(key))
@@ -89,7 +88,7 @@ fn held(image: &Image, own: BrokerId, stored: Vec<PartitionKey>) -> Vec<(Partiti
 }
 
 impl Storage {
-    /// Opens everything as the image says, which has this start's registration.
+    /// Opens the data directory according to an image that contains this start's registration.
     fn open(
         disk: Arc<dyn Disk>,
         salt: u64,
@@ -129,13 +128,13 @@ impl Storage {
         }
     }
 
-    /// Whether nothing is under way, so that it can be closed.
+    /// Whether nothing is pending, so that the storage can be closed.
     pub(super) fn is_idle(&self) -> bool {
         let all_answered = self.slots.values().all(|slot| slot.appends.is_empty());
         all_answered && self.rounds.are_done()
     }
 
-    /// Where the logs end.
+    /// Returns the log end offsets.
     pub(super) fn ends(&self) -> BTreeMap<PartitionKey, Offset> {
         let slots = self.slots.iter();
         slots
@@ -143,7 +142,7 @@ impl Storage {
             .collect()
     }
 
-    /// A clean stop.
+    /// Closes everything cleanly.
     pub(super) fn close(self) {
         for slot in self.slots.into_values() {
             slot.replica.close().expect("the disk is well");
@@ -153,7 +152,8 @@ impl Storage {
         marks.sync(0).expect("the disk is well");
     }
 
-    /// The metadata wait to hear that nothing is left of topics, also of those that came and went while nobody looked.
+    /// Tracks the deletions that the metadata waits for this broker to confirm, including topics it
+    /// never opened.
     fn await_confirmations(&mut self, own: BrokerId, image: &Image) {
         let unconfirmed = image.tombstones().filter(|(id, gone)| {
             let is_known = self.gone.contains(&id.0) || self.leaving.contains(&id.0);
@@ -163,14 +163,14 @@ impl Storage {
         self.trash.await_confirmation(unconfirmed);
     }
 
-    /// Takes deleted topics' files away, once the disk is not about them any more.
+    /// Moves deleted topics' files to the trash, once no round touches them.
     pub(super) fn take_files_away(&mut self) {
         for topic in std::mem::take(&mut self.leaving) {
             self.trash.delete(topic).expect("the disk is well");
         }
     }
 
-    /// Unlinks some of what was deleted.
+    /// Unlinks some of the deleted files.
     pub(super) fn empty_trash(&mut self) {
         let step = self.trash.step(8).expect("the disk is well");
         self.gone.extend(step.finished);
@@ -178,7 +178,7 @@ impl Storage {
 }
 
 impl Simulation {
-    /// Makes a broker's partitions what its newest image says.
+    /// Reconciles a broker's partitions with its newest image.
     pub(super) fn reconcile(&mut self, id: BrokerId) {
         let process = self.process(id).expect("it goes on");
         process.has_news = false;
@@ -213,7 +213,7 @@ impl Simulation {
         self.storage(id).expect("it was opened").image = image;
     }
 
-    /// The metadata know of a start: what is on the disk is opened.
+    /// Opens the logs on disk, once this start is registered.
     fn open(&mut self, id: BrokerId, epoch: BrokerEpoch, image: &Arc<Image>) {
         let (salt, now_ms) = (self.rng.bits(), self.now_ms);
         let (disk, shrunk) = (
@@ -233,7 +233,7 @@ impl Simulation {
             let now = process.now(now_ms);
             let opened = Log::open(&storage.env, key, config.log.clone(), now, clean);
             let (log, report) = opened.unwrap_or_else(|error| panic!("{key:?}: {error}"));
-            // A first mark that was torn counts as lost, which costs nothing here.
+            // A torn first mark counts as lost, which is harmless here.
             let is_well = report.damaged.is_empty() && !report.start_lost;
             assert!(
                 is_well,
@@ -296,7 +296,8 @@ impl Simulation {
         }
     }
 
-    /// Has a replica lead or follow. What followers have said before is said again: they may have heard first.
+    /// Assigns a role to a replica. Followers' earlier reports are replayed, since they may have
+    /// learned of the new leader first.
     fn begin_role(&mut self, id: BrokerId, key: PartitionKey, role: Role) {
         let broker = self.brokers.get_mut(&id).expect("it is one of them");
         let slot = broker.slot(key).expect("it is open");
@@ -310,7 +311,8 @@ impl Simulation {
         self.turn(id, key, inputs);
     }
 
-    /// Records are lost from this batch on: everybody who had them has lost power.
+    /// Handles the loss of records from this batch on, and checks that every broker that had them
+    /// lost power.
     fn lose(&mut self, key: PartitionKey, first: &Batch) {
         let from = first.header().base_offset;
         for (id, broker) in &mut self.brokers {

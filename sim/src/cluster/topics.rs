@@ -1,4 +1,4 @@
-//! Topics, which come and go, and who writes and reads them.
+//! Creates and changes topics, and attaches their producers and consumers.
 
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::metadata::{

@@ -1,4 +1,5 @@
-//! Turns of replicas, and what follows from them: as `broker/src/partition/shard.rs` has it, a turn for each input.
+//! Steps replicas and executes their outputs, modelled on `broker/src/partition/shard.rs`, with one
+//! step per input.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{ChangeInSync, Command, InSyncChange};
@@ -10,7 +11,7 @@ use super::clients::{Answer, Produce, Produced};
 use super::simulation::Simulation;
 
 impl Simulation {
-    /// A client asks for a batch to be appended.
+    /// Handles a client's produce request.
     pub(super) fn append(&mut self, id: BrokerId, produce: Produce) {
         let process = self.process(id);
         let is_stopping = process
@@ -39,7 +40,7 @@ impl Simulation {
         }));
     }
 
-    /// A turn of a replica, and what follows from it.
+    /// Steps a replica and executes its outputs.
     pub(super) fn turn(&mut self, id: BrokerId, key: PartitionKey, inputs: Vec<Input>) {
         let now_ms = self.now_ms;
         let Some(process) = self.process(id) else {
@@ -137,7 +138,7 @@ impl Simulation {
         self.propose(id, &Command::ChangeInSync(ChangeInSync { broker, changes }));
     }
 
-    /// Time has passed.
+    /// Ticks all replicas of a broker.
     pub(super) fn tick(&mut self, id: BrokerId) {
         let Some(storage) = self.storage(id) else {
             return;

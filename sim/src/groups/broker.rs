@@ -1,4 +1,5 @@
-//! Whoever drives the coordinator: questions come in, turns are made, records go to the log, answers go out.
+//! The coordinator's driver: receives requests, steps the coordinator, appends its records and
+//! sends its responses.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +16,10 @@ use super::log::Log;
 use super::simulation::{Event, Simulation};
 use super::talk::{Asked, Question, Said};
 
-/// Milliseconds since 1970 when a run begins.
+/// Wall time at the start of a run, in milliseconds since the Unix epoch.
 const EPOCH_MS: i64 = 1_700_000_000_000;
 
-/// What a broker knows of a question.
+/// The broker's state of a pending request.
 #[derive(Debug)]
 struct Open {
     place: usize,
@@ -27,23 +28,23 @@ struct Open {
     connection: u64,
     question: Question,
     turn: Turn,
-    /// Of a fetch: what had been acknowledged when it was seen.
+    /// For an offset fetch, the commits that had been acknowledged when the coordinator saw it.
     least: BTreeMap<PartitionKey, Acknowledged>,
 }
 
-/// The leader of the groups partition, and the log, which outlives it.
+/// The leader of the groups partition, and the log, which outlives each leader.
 #[derive(Debug, Default)]
 pub(super) struct Broker {
     pub(super) log: Log,
     coordinator: Option<Coordinator>,
-    /// Counts the leaders. What was begun under an earlier one is void.
+    /// Incremented at each leader change. Events of an earlier term are ignored.
     pub(super) term: u64,
     inputs: Vec<Input>,
     open: BTreeMap<u64, Open>,
     tickets: u64,
     turns: Turn,
     turn_due: bool,
-    /// When everything that was appended so far will be committed.
+    /// The time at which everything appended so far will be committed.
     committed_ms: u64,
     pub(super) stopped_until_ms: u64,
     pub(super) storage_full: bool,
@@ -51,7 +52,7 @@ pub(super) struct Broker {
 }
 
 impl Simulation {
-    /// A member sends something. It arrives later, in order, or not at all.
+    /// Sends a member's request. It arrives later and in order, or not at all.
     pub(super) fn ask(&mut self, place: usize, question: Question, request: Request) {
         if self.strikes("a connection broke", 4) {
             self.members[place].broken = true;
@@ -77,7 +78,7 @@ impl Simulation {
         self.after(delay_ms, Event::Arrive(Box::new(asked)));
     }
 
-    /// A question reaches the broker.
+    /// Delivers a request to the broker.
     pub(super) fn arrive(&mut self, asked: Asked) {
         let group = self.members[asked.place].group;
         let session = match &asked.request {
@@ -122,7 +123,7 @@ impl Simulation {
         self.broker.coordinator.is_some()
     }
 
-    /// Something for the next turn, which is soon.
+    /// Queues an input for the coordinator's next step, and schedules that step.
     pub(super) fn tell(&mut self, input: Input) {
         self.broker.inputs.push(input);
         if !std::mem::replace(&mut self.broker.turn_due, true) {
@@ -160,7 +161,8 @@ impl Simulation {
                 Output::Assigned { group, member, .. } => {
                     let is_it = |known: &&super::member::Member| known.id == member;
                     let place = self.members.iter().position(|known| is_it(&known));
-                    // One of several ways to hear of it; the next heartbeat is another.
+                    // The notification may be lost; the next heartbeat also delivers the
+                    // assignment.
                     if let Some(place) = place.filter(|_| self.rng.per_mille(700)) {
                         assert_eq!(self.groups[self.members[place].group].key, group);
                         self.after(1, Event::News(place));
@@ -177,7 +179,7 @@ impl Simulation {
         }
     }
 
-    /// What is appended is committed some time later, in order.
+    /// Schedules the commit of the appended records, in order.
     fn replicate(&mut self) {
         let slow = self.strikes("replicas were slow", 20);
         let delay_ms = if slow {
@@ -204,7 +206,7 @@ impl Simulation {
         }
     }
 
-    /// Notes which turn sees a question, and what it must find.
+    /// Records the step that sees a request, and the commits that its response must reflect.
     fn note_turn(&mut self, input: &Input) {
         let Input::Request {
             ticket, request, ..
@@ -234,7 +236,7 @@ impl Simulation {
         }
     }
 
-    /// Everything up to `end` is committed, if the leader is still the same.
+    /// Commits everything up to `end`, if the leader has not changed.
     pub(super) fn committed(&mut self, term: u64, end: Offset) {
         if term == self.broker.term && end > self.broker.log.committed() {
             self.broker.log.commit(end);
@@ -242,7 +244,7 @@ impl Simulation {
         }
     }
 
-    /// The broker answers: what it says now has to be true.
+    /// Sends a response, and checks that it is correct at this moment.
     fn say(&mut self, ticket: Ticket, result: Result<Answer, Refusal>) {
         let Some(open) = self.broker.open.remove(&ticket.0) else {
             return self.say_classic(ticket, result);
@@ -295,7 +297,7 @@ impl Simulation {
         self.after(delay_ms, Event::Hear(open.place, said));
     }
 
-    /// The coordinator hears that it is none any more, and tells everybody.
+    /// Deposes the coordinator, which fails all its pending requests.
     pub(super) fn depose(&mut self) {
         if let Some(coordinator) = self.broker.coordinator.take() {
             for output in coordinator.abandon() {
@@ -307,7 +309,7 @@ impl Simulation {
         self.change_leader();
     }
 
-    /// The coordinator's process is gone without a word.
+    /// Kills the coordinator's process without any responses.
     pub(super) fn kill(&mut self) {
         self.broker.coordinator = None;
         self.change_leader();
@@ -321,7 +323,7 @@ impl Simulation {
         }
         self.broker.inputs.clear();
         for open in std::mem::take(&mut self.broker.open).into_values() {
-            // Who waits for an answer finds the connection dead.
+            // Members with a pending request lose their connection.
             self.members[open.place].broken = true;
         }
         self.hang_up_all();
@@ -336,7 +338,8 @@ impl Simulation {
         self.after(delay_ms, Event::TakeOver { term });
     }
 
-    /// What the coordinator says of a group once everything is committed. The run is over then.
+    /// Returns the coordinator's summary of a group after committing everything. Call it only at
+    /// the end of a run.
     pub(super) fn describe(&mut self, group: GroupKey) -> Option<GroupSummary> {
         let ticket = Ticket(u64::MAX);
         let request = Request::Describe;
@@ -356,7 +359,7 @@ impl Simulation {
         })
     }
 
-    /// A new coordinator reads the log.
+    /// Starts a new coordinator, which replays the log.
     pub(super) fn take_over_groups(&mut self, term: u64) {
         if term != self.broker.term {
             return;

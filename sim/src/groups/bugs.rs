@@ -1,8 +1,8 @@
-//! Bugs of groups that can be planted, by name.
+//! The group bugs that can be planted, by name.
 
 use headwater_log::planted::Bug;
 
-/// Every bug, by the name of the command line.
+/// Every bug, with its command-line name.
 pub const BUGS: &[(&str, Bug)] = &[
     ("group-answer-uncommitted", Bug::GroupAnswerUncommitted),
     ("group-any-connection", Bug::GroupAnyConnection),

@@ -1,11 +1,11 @@
-//! What goes wrong, and what merely happens.
+//! Random faults and other random events.
 
 use headwater_core::group::Input;
 
 use super::simulation::Simulation;
 
 impl Simulation {
-    /// Something happens to somebody.
+    /// Triggers one random event.
     pub(super) fn chaos(&mut self) {
         if self.rng.per_mille(500) {
             self.chaos_classic();
@@ -45,7 +45,7 @@ impl Simulation {
         }
     }
 
-    /// A topic grows, or is deleted and made again.
+    /// Adds partitions to a topic, or deletes and recreates it.
     fn change_topics(&mut self) {
         let number = self.rng.below(self.groups.len() as u64) as usize;
         let name = self.groups[number].topics[0].clone();
@@ -72,7 +72,7 @@ impl Simulation {
         self.tell(Input::Topology(topology));
     }
 
-    /// Nothing goes wrong from here on, and each group has a member.
+    /// Stops all faults, and makes sure that each group has a member.
     pub(super) fn calm_down(&mut self) {
         self.calm = true;
         self.broker.storage_full = false;

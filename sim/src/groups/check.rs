@@ -1,4 +1,4 @@
-//! What must always hold, judged by what members were told and what they did.
+//! Invariants, checked against what members received and what they did.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,47 +6,48 @@ use headwater_core::group::{GroupEpoch, MemberId};
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
-/// A group by its number, and a partition.
+/// A group's index and a partition.
 pub(super) type Share = (usize, PartitionKey);
 
-/// A member from one join to the next.
+/// A member's identity from one join to the next.
 pub(super) type Session = (MemberId, GroupEpoch);
 
-/// Counts the turns of all coordinators.
+/// A step counter over all coordinators.
 pub(super) type Turn = u64;
 
-/// Somebody who reads a partition.
+/// A member that reads a partition.
 #[derive(Clone, Debug)]
 struct Reader {
     session: Session,
-    /// The latest assignment that named the partition, and the turn that saw the question for it.
+    /// The latest assignment that included the partition, and the step that saw the request for it.
     epoch: GroupEpoch,
     turn: Turn,
 }
 
-/// Commits of one partition. Each has a number, in the order in which members sent them.
+/// A commit of one partition. Commits are numbered in the order in which members sent them.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Acknowledged {
     pub(super) number: u64,
     pub(super) offset: u64,
 }
 
-/// Records of a partition that a group has read: from its first place up to the furthest.
+/// The records of a partition that a group has read, from its first position up to `to`.
 #[derive(Clone, Copy, Debug)]
 struct Covered {
     to: u64,
 }
 
-/// Everything that the checks have seen.
+/// The state of the invariant checks.
 #[derive(Debug, Default)]
 pub(super) struct Check {
     failure: Option<String>,
     readers: BTreeMap<Share, Vec<Reader>>,
-    /// Members that lost a partition without giving it up, with the turn from which on they are out.
+    /// Members that lost a partition without releasing it, with the step from which they must be
+    /// out of the group.
     removed: BTreeMap<Session, Turn>,
     acknowledged: BTreeMap<Share, Acknowledged>,
     covered: BTreeMap<Share, Covered>,
-    /// Partitions that were added after their group had begun to read the topic.
+    /// Partitions that were added after their group had started reading the topic.
     added: BTreeSet<Share>,
 }
 
@@ -55,12 +56,12 @@ impl Check {
         self.failure.as_deref()
     }
 
-    /// Notes what was found; the first finding counts.
+    /// Records a failure. Only the first is kept.
     pub(super) fn fail(&mut self, text: String) {
         self.failure.get_or_insert(text);
     }
 
-    /// A member reads a partition, as an assignment says.
+    /// Records that a member reads a partition under an assignment.
     pub(super) fn reads(&mut self, share: Share, session: &Session, epoch: GroupEpoch, turn: Turn) {
         let readers = self.readers.entry(share).or_default();
         readers.retain(|reader| reader.session.0 != session.0);
@@ -87,14 +88,14 @@ impl Check {
         readers.push(new);
     }
 
-    /// A member reads a partition no more.
+    /// Records that a member has stopped reading a partition.
     pub(super) fn gives_up(&mut self, share: Share, member: &MemberId) {
         if let Some(readers) = self.readers.get_mut(&share) {
             readers.retain(|reader| reader.session.0 != *member);
         }
     }
 
-    /// A coordinator took a member's word in a turn.
+    /// Checks that a member whose request succeeded in step `turn` had not been removed.
     pub(super) fn heard(&mut self, session: &Session, turn: Turn) {
         if self
             .removed
@@ -107,12 +108,12 @@ impl Check {
         }
     }
 
-    /// What was acknowledged last in a partition.
+    /// Returns the last acknowledged commit of a partition.
     pub(super) fn acknowledged(&self, share: Share) -> Acknowledged {
         self.acknowledged.get(&share).copied().unwrap_or_default()
     }
 
-    /// A commit was acknowledged.
+    /// Records an acknowledged commit.
     pub(super) fn acknowledge(&mut self, share: Share, commit: Acknowledged) {
         let last = self.acknowledged.entry(share).or_default();
         if commit.number > last.number {
@@ -120,7 +121,7 @@ impl Check {
         }
     }
 
-    /// A coordinator says which commit it has; `least` was acknowledged before it was asked.
+    /// Checks a fetched commit against `least`, which was acknowledged before the request.
     pub(super) fn finds(&mut self, share: Share, number: u64, least: Acknowledged) {
         if number < least.number {
             self.fail(format!(
@@ -129,7 +130,7 @@ impl Check {
         }
     }
 
-    /// Whether somebody of the group has begun to read the topic.
+    /// Whether any member of the group has started reading the topic.
     pub(super) fn knows(&self, group: usize, topic: Uuid) -> bool {
         let shares = self.covered.keys();
         shares
@@ -137,12 +138,12 @@ impl Check {
             .any(|(known, partition)| *known == group && partition.topic == topic)
     }
 
-    /// A partition was added to a topic that the group reads.
+    /// Records that a partition was added to a topic that the group reads.
     pub(super) fn adds(&mut self, share: Share) {
         self.added.insert(share);
     }
 
-    /// Somebody of the group begins to read at `at`.
+    /// Checks that a member that starts reading at `at` skips no records.
     pub(super) fn begins(&mut self, share: Share, at: u64) {
         let first = if self.added.contains(&share) { 0 } else { at };
         let covered = self.covered.entry(share).or_insert(Covered { to: first });
@@ -152,13 +153,13 @@ impl Check {
         }
     }
 
-    /// Somebody of the group has processed everything from where it was up to `to`.
+    /// Records that a member has processed all records from its position up to `to`.
     pub(super) fn processes(&mut self, share: Share, to: u64) {
         let covered = self.covered.entry(share).or_insert(Covered { to });
         covered.to = covered.to.max(to);
     }
 
-    /// After all faults: one live reader, at the end, with everything committed.
+    /// Checks the final state: one live reader, at the end, with everything committed.
     pub(super) fn ends(&mut self, share: Share, end: u64, readers: &[(MemberId, u64)]) {
         let committed = self.acknowledged(share).offset;
         match readers {

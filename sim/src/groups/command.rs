@@ -1,4 +1,4 @@
-//! Seeds of groups from the command line.
+//! Runs group simulations from the command line.
 #![expect(clippy::print_stdout, reason = "a program for a terminal")]
 
 use std::collections::BTreeMap;
@@ -10,7 +10,8 @@ use headwater_log::planted::Bug;
 use super::run;
 use crate::seeds;
 
-/// Runs seeds, with a bug if there is one, until one fails. Says what was found and which faults struck how often.
+/// Runs seeds, optionally with a planted bug, until one fails. Prints the failure or the fault
+/// counts.
 pub fn run_seeds(
     range: Range<u64>,
     threads: Option<usize>,

@@ -1,4 +1,5 @@
-//! The replicated log of the groups partition: what is appended is committed later, or lost with its leader.
+//! The replicated log of the groups partition. Appended records are committed later, or lost with
+//! their leader.
 
 use headwater_core::group::{Replay, ReplayError};
 use headwater_record::{Batch, LeaderEpoch, Offset};
@@ -22,7 +23,7 @@ impl Log {
         self.committed
     }
 
-    /// Appends a batch if the log ends where its writer thinks.
+    /// Appends a batch if the log ends at `at`.
     pub(super) fn append(&mut self, at: Offset, batch: &Batch) -> bool {
         if at != self.end {
             return false;
@@ -48,7 +49,8 @@ impl Log {
             .retain(|batch| batch.header().end_offset() > self.start);
     }
 
-    /// Another replica leads from here on. Of what was not committed it has the first `kept` batches.
+    /// Moves leadership to a replica that has only the first `kept` uncommitted batches. Returns
+    /// the number of lost batches.
     pub(super) fn change_leader(&mut self, kept: usize) -> usize {
         self.epoch = LeaderEpoch(self.epoch.0 + 1);
         let committed = self.committed;
@@ -63,7 +65,7 @@ impl Log {
         lost
     }
 
-    /// What a new coordinator reads: everything, committed or not.
+    /// Replays the whole log for a new coordinator, including uncommitted records.
     pub(super) fn replay(&self) -> Result<Replay, ReplayError> {
         let mut replay = Replay::new(self.start);
         self.batches

@@ -1,4 +1,4 @@
-//! A consumer as an application would have it: it reads, commits, falls over, comes back.
+//! A simulated consumer, which reads, commits, crashes and restarts.
 
 mod reading;
 
@@ -14,10 +14,10 @@ use super::check::{Session, Turn};
 use super::simulation::{Event, Simulation};
 use super::talk::{Question, Said, Why};
 
-/// Nothing was heard for so long: the connection is taken for dead.
+/// A connection counts as dead after this long without a response.
 const SILENCE_MS: u64 = 5_000;
 
-/// One consumer. Its place stays when its process dies; the next process there is another member.
+/// One consumer. It keeps its index when its process dies; the next process is a different member.
 #[derive(Debug)]
 pub(super) struct Member {
     pub(super) group: usize,
@@ -28,26 +28,26 @@ pub(super) struct Member {
     session_timeout_ms: u32,
     pub(super) alive: bool,
     pub(super) paused_until_ms: u64,
-    /// Counts its connections.
+    /// The number of its current connection.
     pub(super) connection: u64,
-    /// What it sends arrives in order.
+    /// Arrival time of its last request, which keeps its requests in order.
     pub(super) arrival_ms: u64,
-    /// What it sends from here on does not arrive. It does not know.
+    /// Whether its connection is broken, so that further requests are lost without its knowledge.
     pub(super) broken: bool,
     heard_ms: u64,
     beat_ms: u64,
     joined: Option<GroupEpoch>,
-    /// The latest assignment that it has taken over, and the turn that saw the question for it.
+    /// The latest assignment that it has applied, and the step that saw the request for it.
     epoch: GroupEpoch,
     turn: Turn,
     assigned: BTreeSet<PartitionKey>,
-    /// An assignment that it takes over as soon as it has finished what it was reading.
+    /// An assignment to apply once it has finished its current records.
     next: Option<(Assignment, Turn, u64)>,
-    /// Where it goes on in each partition.
+    /// The next offset in each partition.
     pub(super) reading: BTreeMap<PartitionKey, u64>,
-    /// It has asked where to begin, and does not know yet.
+    /// Whether it is waiting for start offsets.
     asking: bool,
-    /// The last commit of partitions that it has given up: a careless client may send it again.
+    /// The last commit for partitions that it has released. A careless client may resend it.
     late: Option<(Question, Request)>,
 }
 
@@ -105,7 +105,7 @@ fn id(place: usize, process: u64) -> MemberId {
 }
 
 impl Simulation {
-    /// A new process begins in a member's place.
+    /// Starts a new process for a member.
     pub(super) fn begin(&mut self, place: usize) {
         self.forget_all(place);
         let member = &mut self.members[place];
@@ -114,20 +114,20 @@ impl Simulation {
         (member.joined, member.epoch, member.next) = (None, GroupEpoch(0), None);
         member.late = None;
         member.paused_until_ms = 0;
-        // A connection that was never made is dead.
+        // Treat the connection as dead, so that the member connects.
         member.heard_ms = 0;
         if !std::mem::replace(&mut member.alive, true) {
             self.after(10, Event::Wake(place));
         }
     }
 
-    /// The process is gone without a word.
+    /// Kills the member's process without leaving the group.
     pub(super) fn crash(&mut self, place: usize) {
         self.forget_all(place);
         self.members[place].alive = false;
     }
 
-    /// The process ends as it should.
+    /// Shuts the member down cleanly.
     pub(super) fn leave(&mut self, place: usize) {
         let all: Vec<_> = self.members[place].reading.keys().copied().collect();
         self.commit(place, &all, Why::End);
@@ -136,7 +136,7 @@ impl Simulation {
         self.crash(place);
     }
 
-    /// Somebody tells the member that there is a new assignment.
+    /// Notifies the member of a new assignment.
     pub(super) fn hear_news(&mut self, place: usize) {
         let member = &self.members[place];
         if member.alive && member.joined.is_some() && member.paused_until_ms <= self.now_ms {
@@ -144,7 +144,7 @@ impl Simulation {
         }
     }
 
-    /// What a consumer does from time to time.
+    /// Runs a consumer's periodic work.
     pub(super) fn wake(&mut self, place: usize) {
         let now_ms = self.now_ms;
         let member = &self.members[place];
@@ -181,7 +181,7 @@ impl Simulation {
         self.after(pause_ms, Event::Wake(place));
     }
 
-    /// Opens a connection and joins, or joins again.
+    /// Opens a connection, and joins or rejoins.
     fn connect(&mut self, place: usize) {
         let topics = self.groups[self.members[place].group].topics.clone();
         let now_ms = self.now_ms;
@@ -211,7 +211,7 @@ impl Simulation {
         self.ask(place, Question::Heartbeat, request);
     }
 
-    /// An answer has reached a member.
+    /// Handles a response at a member.
     pub(super) fn hear(&mut self, place: usize, said: Said) {
         let member = &mut self.members[place];
         if !member.alive || said.connection != member.connection {
@@ -279,9 +279,10 @@ impl Simulation {
                 }
             }
             Ok(_) | Err(Refusal::StorageFull) => {}
-            // An earlier connection of its own may have come last.
+            // A join from one of its earlier connections may have arrived last.
             Err(Refusal::NotCoordinator | Refusal::StaleConnection { .. }) => member.heard_ms = 0,
-            // Removed, or replaced: what it has read since its last commit is read again by others.
+            // The member was removed or replaced. Others reread what it has read since its last
+            // commit.
             Err(_) => self.begin(place),
         }
     }

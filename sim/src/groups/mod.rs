@@ -1,17 +1,17 @@
-//! Groups in virtual time: coordinators, the log under them, and the members that read.
+//! Simulates groups in virtual time: coordinators, their log, and the consuming members.
 //!
-//! What runs is `headwater_core::group` as it is. Simulated are the replicated log of the groups partition
-//! (`log.rs`), whoever drives the coordinator (`broker.rs`), topics (`topics.rs`) and members (`member.rs`).
-//! `check.rs` knows only what members were told and what they did. It demands that
+//! `headwater_core::group` runs unchanged. The replicated log of the groups partition (`log.rs`),
+//! the coordinator's driver (`broker.rs`), topics (`topics.rs`) and members (`member.rs`) are
+//! simulated. `check.rs` sees only what members received and what they did. It checks that
 //!
-//! - a partition that a member is told to read is nobody else's: who read it before was removed from the
-//!   group, and everything that it says later is refused;
-//! - a committed offset is found again, or a later one;
-//! - no record is skipped: each group reads on where somebody of it has stopped, and begins partitions that
-//!   were added later at their first record;
+//! - a partition assigned to a member has no other reader: its previous reader was removed from the
+//!   group, and all that reader's later requests are rejected;
+//! - a fetch returns the last committed offset, or a later one;
+//! - no record is skipped: each group resumes where one of its members stopped, and reads
+//!   partitions that were added later from their first record;
 //! - once faults have stopped, every partition is read to its end and committed.
 //!
-//! Beside them are groups of Kafka's clients (`classic/`), over the same log and with the same faults.
+//! Classic groups (`classic/`) run alongside them, on the same log and with the same faults.
 
 mod broker;
 pub mod bugs;
@@ -35,18 +35,18 @@ use headwater_log::planted::{self, Bug};
 use self::simulation::Simulation;
 use crate::trace::Trace;
 
-/// How a run went.
+/// The result of a run.
 #[derive(Debug)]
 pub struct Outcome {
-    /// What was found that must not be, if anything was.
+    /// The invariant violation, if any.
     pub failure: Option<String>,
-    /// How often each fault struck.
+    /// The number of injections of each fault.
     pub faults: BTreeMap<&'static str, u64>,
-    /// What happened.
+    /// The event trace.
     pub trace: Trace,
 }
 
-/// Runs a seed, with a bug if one is to be planted. A panic is a finding like any other.
+/// Runs a seed, optionally with a planted bug. A panic counts as a failure.
 pub fn run(seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
     planted::plant(bug);
     let mut simulation = Simulation::new(seed, keep_trace);

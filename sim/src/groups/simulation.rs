@@ -1,4 +1,4 @@
-//! Virtual time and the order of events: one thread, one seed.
+//! Virtual time and the event queue: one thread, one seed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,35 +16,35 @@ use super::topics::Topics;
 use crate::rng::Rng;
 use crate::trace::Trace;
 
-/// How long things go wrong, at least and at most, in virtual milliseconds.
+/// Minimum and maximum duration of the fault phase, in virtual milliseconds.
 const CHAOS_MS: (u64, u64) = (40_000, 160_000);
-/// How long everything may take to recover.
+/// Time allowed for recovery.
 const RECOVERY_MS: u64 = 90_000;
 
-/// What happens at some time.
+/// A scheduled event.
 #[derive(Debug)]
 pub(super) enum Event {
-    /// A member looks what there is to do.
+    /// A member runs its next action.
     Wake(usize),
-    /// A question reaches the broker.
+    /// A request reaches the broker.
     Arrive(Box<Asked>),
-    /// An answer reaches a member.
+    /// A response reaches a member.
     Hear(usize, Said),
     /// A member learns that there is a new assignment.
     News(usize),
-    /// Something happens to a member of a classic group.
+    /// An event of a classic group's member.
     Classic(ClassicEvent),
-    /// The coordinator has a turn.
+    /// The coordinator is stepped.
     Turn,
     /// The replicas have everything up to `end`.
     Committed { term: u64, end: Offset },
-    /// A new coordinator begins.
+    /// A new coordinator starts.
     TakeOver { term: u64 },
-    /// Time passes for the coordinator.
+    /// The coordinator's timer ticks.
     Tick,
     /// Producers write.
     Produce,
-    /// Something goes wrong.
+    /// A random fault or event is triggered.
     Chaos,
 }
 
@@ -60,14 +60,15 @@ pub(super) struct Group {
 pub(super) struct Simulation {
     pub(super) now_ms: u64,
     pub(super) rng: Rng,
-    /// Events by time; of those at the same time a random one comes first.
+    /// Events by time. Simultaneous events run in random order.
     queue: BTreeMap<(u64, u64, u64), Event>,
     queued: u64,
     pub(super) trace: Trace,
     pub(super) faults: BTreeMap<&'static str, u64>,
-    /// Which faults there are in this run: one that is always there hides what only shows without it.
+    /// The faults enabled in this run. A fault that is always present hides bugs that only show
+    /// without it.
     weather: BTreeMap<&'static str, bool>,
-    /// Nothing goes wrong any more.
+    /// Whether faults have stopped.
     pub(super) calm: bool,
     pub(super) check: Check,
     pub(super) topics: Topics,
@@ -75,7 +76,7 @@ pub(super) struct Simulation {
     pub(super) members: Vec<Member>,
     pub(super) classic: Classic,
     pub(super) broker: Broker,
-    /// Counts commits.
+    /// The number of the last commit.
     pub(super) commits: u64,
 }
 
@@ -102,7 +103,7 @@ impl Simulation {
         simulation
     }
 
-    /// Topics, groups of 1 to 50 members, and what drives them.
+    /// Creates topics, groups of 1 to 50 members, and the initial events.
     fn populate(&mut self) {
         let topics = self.rng.within(1, 3);
         for number in 0..topics {
@@ -187,7 +188,7 @@ impl Simulation {
         }
     }
 
-    /// Every partition has one reader, who is at its end.
+    /// Checks that every partition has one reader, which is at its end.
     fn check_end(&mut self) {
         for number in 0..self.groups.len() {
             let alive = self
@@ -231,13 +232,14 @@ impl Simulation {
         self.trace.line(self.now_ms, line);
     }
 
-    /// A fault has struck.
+    /// Records an injected fault.
     pub(super) fn strike(&mut self, fault: &'static str) {
         *self.faults.entry(fault).or_default() += 1;
         self.note(format_args!("{fault}"));
     }
 
-    /// Whether a fault strikes, which it does in so many of 1,000 cases, in runs that have it.
+    /// Injects a fault with a probability of `per_mille` in 1,000, if it is enabled in this run.
+    /// Returns whether it did.
     pub(super) fn strikes(&mut self, fault: &'static str, per_mille: u64) -> bool {
         if self.calm {
             return false;

@@ -1,28 +1,28 @@
-//! What members and the broker say to each other, with what the checks need to know of it.
+//! Messages between members and the broker, with the context that the checks need.
 
 use headwater_core::group::{Answer, GroupEpoch, Refusal, Request};
 use headwater_log::PartitionKey;
 
 use super::check::Turn;
 
-/// Why a member commits.
+/// The reason for a commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Why {
-    /// Nobody of its group has read the partitions: this is where they begin.
+    /// The group has not read these partitions before, so this commits their start offsets.
     Begin,
-    /// It has read on.
+    /// The member has made progress.
     GoOn,
-    /// It gives them up.
+    /// The member is releasing the partitions.
     End,
 }
 
-/// What a member asks, as the checks need to know it.
+/// A member's request, as the checks see it.
 #[derive(Clone, Debug)]
 pub(super) enum Question {
     Join,
     Heartbeat,
     Leave,
-    /// Where partitions begin that the assignment of this epoch has brought.
+    /// Fetches the start offsets of the partitions assigned in this epoch.
     Fetch {
         epoch: GroupEpoch,
     },
@@ -33,7 +33,7 @@ pub(super) enum Question {
     },
 }
 
-/// A question on its way.
+/// A request in flight.
 #[derive(Debug)]
 pub(super) struct Asked {
     pub(super) place: usize,
@@ -42,12 +42,12 @@ pub(super) struct Asked {
     pub(super) request: Request,
 }
 
-/// An answer on its way.
+/// A response in flight.
 #[derive(Debug)]
 pub(super) struct Said {
     pub(super) connection: u64,
     pub(super) question: Question,
-    /// The turn that saw the question.
+    /// The coordinator step that processed the request.
     pub(super) turn: Turn,
     pub(super) result: Result<Answer, Refusal>,
 }

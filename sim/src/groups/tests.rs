@@ -1,4 +1,4 @@
-//! A sample of seeds.
+//! Runs a sample of seeds.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use super::bugs::BUGS;
 use super::run;
 use crate::search::assert_all_found;
 
-/// Seeds that a debug build runs within seconds.
+/// Number of seeds that a debug build runs within seconds.
 const SEEDS: u64 = 30;
 
 #[test]

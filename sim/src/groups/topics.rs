@@ -1,4 +1,4 @@
-//! Topics whose partitions grow: only how many records there are matters.
+//! Topics with growing partitions. Only the record counts are modelled.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ impl Topics {
         TopicName::parse(&format!("topic-{number}"), "sim").expect("a name")
     }
 
-    /// Makes a topic; one of the same name is gone.
+    /// Creates a topic, replacing any with the same name.
     pub(super) fn create(&mut self, rng: &mut Rng, name: TopicName, partitions: u32) {
         let id = TopicId(rng.uuid());
         self.topics.insert(name, TopicShape { id, partitions });
@@ -44,7 +44,7 @@ impl Topics {
         ))
     }
 
-    /// All partitions of some topics that are there.
+    /// Returns all partitions of the named topics that exist.
     pub(super) fn partitions(&self, names: &[TopicName]) -> Vec<PartitionKey> {
         let shapes = names.iter().filter_map(|name| self.topics.get(name));
         let keys = |shape: &TopicShape| {
@@ -54,13 +54,13 @@ impl Topics {
         shapes.flat_map(keys).collect()
     }
 
-    /// Whether the topic of a partition was not deleted.
+    /// Returns whether a partition's topic still exists.
     pub(super) fn has(&self, partition: PartitionKey) -> bool {
         let mut shapes = self.topics.values();
         shapes.any(|shape| shape.id.0 == partition.topic)
     }
 
-    /// Producers write to some partitions.
+    /// Appends records to a random subset of the partitions.
     pub(super) fn write(&mut self, rng: &mut Rng) {
         let names: Vec<_> = self.topics.keys().cloned().collect();
         for partition in self.partitions(&names) {
@@ -70,7 +70,7 @@ impl Topics {
         }
     }
 
-    /// Where a partition ends.
+    /// Returns a partition's end offset.
     pub(super) fn end(&self, partition: PartitionKey) -> u64 {
         self.records.get(&partition).copied().unwrap_or_default()
     }

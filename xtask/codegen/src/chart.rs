@@ -1,5 +1,4 @@
-//! The made files of the chart: the schema of its values, their table in its README, and the
-//! resource definitions as templates.
+//! Generates the chart's values schema, the values table in its README, and the CRD templates.
 
 mod values;
 
@@ -15,14 +14,14 @@ use serde_json::{Map, Value};
 
 use self::values::Values;
 
-/// Where the chart is, below the top of the repository.
+/// Path of the chart, relative to the repository root.
 const CHART: &str = "charts/headwater";
 
 const TABLE_BEGIN: &str =
     "<!-- values: made from xtask/codegen/src/chart.rs by `cargo xtask codegen` -->\n";
 const TABLE_END: &str = "<!-- end of values -->\n";
 
-/// The made files, by their path below the top of the repository.
+/// Returns the generated files, by path relative to the repository root.
 pub(crate) fn make(repository: &Path) -> Result<Vec<(String, String)>> {
     let schema = schema();
     let readme = format!("{CHART}/README.md");
@@ -41,14 +40,15 @@ pub(crate) fn make(repository: &Path) -> Result<Vec<(String, String)>> {
     Ok(made)
 }
 
-/// The schema of the values. Draft 7 and without references: older Helm knows nothing newer.
+/// Returns the values schema. It uses draft 7 without references, because older Helm versions
+/// support nothing newer.
 fn schema() -> Value {
     let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
     let schema = settings.into_generator().into_root_schema_for::<Values>();
     sorted(schema.to_value())
 }
 
-/// Orders keys. Whether serde_json does so itself depends on what else is being built.
+/// Sorts object keys. Whether serde_json does so itself depends on feature unification.
 fn sorted(value: Value) -> Value {
     match value {
         Value::Object(object) => {
@@ -62,9 +62,9 @@ fn sorted(value: Value) -> Value {
     }
 }
 
-/// The README with the table of today.
+/// Returns the README with a regenerated values table.
 fn with_table(readme: &str, schema: &Value) -> Result<String> {
-    let marks = "README.md of the chart has lost the marks of its table";
+    let marks = "the chart's README.md lacks the markers around its values table";
     let (before, rest) = readme.split_once(TABLE_BEGIN).context(marks)?;
     let (_, after) = rest.split_once(TABLE_END).context(marks)?;
     let mut table = String::from("| Value | Default | Meaning |\n|---|---|---|\n");
@@ -79,7 +79,7 @@ fn with_table(readme: &str, schema: &Value) -> Result<String> {
     ))
 }
 
-/// The values that have no values below them, with their schemas.
+/// Returns the paths and schemas of all leaf values.
 fn leaves<'a>(schema: &'a Value, path: &str) -> Vec<(String, &'a Value)> {
     let Some(properties) = schema["properties"].as_object() else {
         return vec![(path.to_owned(), schema)];
@@ -92,9 +92,9 @@ fn leaves<'a>(schema: &'a Value, path: &str) -> Vec<(String, &'a Value)> {
     properties.iter().flat_map(below).collect()
 }
 
-/// A definition as a template: only there if asked for, and kept if asked for.
+/// Wraps a CRD in a template that honours `crds.install` and `crds.keep`.
 fn template(definition: &str) -> Result<String> {
-    // Braces in a description are text.
+    // Escape braces in descriptions.
     let text = definition.replace("{{", "{{ \"{{\" }}");
     let (before, after) = text
         .split_once("\nspec:\n")

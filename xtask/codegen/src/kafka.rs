@@ -1,4 +1,4 @@
-//! The messages of Kafka's protocol in Rust, made from Kafka's own definitions of them.
+//! Generates the Rust messages of the Kafka protocol from Kafka's JSON definitions.
 
 mod api;
 mod definition;
@@ -13,12 +13,13 @@ use anyhow::{Context as _, Result, ensure};
 
 use self::definition::{Definition, Versions};
 
-/// Where Kafka's definitions are, below the top of the repository.
+/// Path of Kafka's definitions, relative to the repository root.
 const DEFINITIONS: &str = "proto/kafka/definitions";
 
-/// The APIs that are served, in which versions.
+/// The supported APIs and their version ranges.
 ///
-/// Versions end before those that name topics by id: a client that has seen ids in one answer expects them in all.
+/// The ranges end before the versions that identify topics by id, because a client that has seen
+/// ids in one response expects them in all.
 const SERVED: [(&str, i16, i16); 35] = [
     ("Produce", 3, 12),
     ("Fetch", 4, 12),
@@ -57,11 +58,11 @@ const SERVED: [(&str, i16, i16); 35] = [
     ("DescribeProducers", 0, 0),
 ];
 
-/// What consumers of a group tell each other by `JoinGroup` and `SyncGroup`.
+/// The consumer protocol messages embedded in `JoinGroup` and `SyncGroup`.
 const CONSUMER_PROTOCOL: [&str; 2] = ["ConsumerProtocolSubscription", "ConsumerProtocolAssignment"];
 const CONSUMER_PROTOCOL_VERSIONS: Versions = Versions { first: 0, last: 3 };
 
-/// A served API: its definitions hold only what its served versions have.
+/// A supported API. Its definitions contain only the fields of the supported versions.
 struct Api {
     name: &'static str,
     versions: Versions,
@@ -76,7 +77,7 @@ impl Api {
     }
 }
 
-/// The made files, by name.
+/// Returns the generated files by name.
 pub(crate) fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let read = |name: &str, versions| {
         let path = repository.join(format!("{DEFINITIONS}/{name}.json"));
@@ -116,7 +117,7 @@ pub(crate) fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     Ok(made)
 }
 
-/// Rust code as rustfmt writes it.
+/// Formats Rust code with rustfmt.
 fn format(repository: &Path, code: &str) -> Result<Vec<u8>> {
     let mut rustfmt = Command::new("rustfmt")
         .args(["--edition", "2024"])
@@ -129,11 +130,11 @@ fn format(repository: &Path, code: &str) -> Result<Vec<u8>> {
     input.write_all(code.as_bytes())?;
     drop(input);
     let output = rustfmt.wait_with_output()?;
-    ensure!(output.status.success(), "rustfmt refuses:\n{code}");
+    ensure!(output.status.success(), "rustfmt failed on:\n{code}");
     Ok(output.stdout)
 }
 
-/// `LeaderEpoch` as `leader_epoch`.
+/// Converts `LeaderEpoch` to `leader_epoch`.
 fn snake_case(name: &str) -> String {
     let mut snake = String::new();
     for letter in name.chars() {
@@ -145,12 +146,12 @@ fn snake_case(name: &str) -> String {
     snake
 }
 
-/// Text as comments of at most 100 columns.
+/// Wraps text as a doc comment of at most 100 columns.
 fn comment(text: &str) -> String {
     const COLUMNS: usize = 90;
     let mut lines = vec![String::new()];
     for word in text.split_whitespace() {
-        let line = lines.last_mut().expect("it begins with one");
+        let line = lines.last_mut().expect("there is always a first line");
         if line.len() + word.len() < COLUMNS {
             line.push(' ');
             line.push_str(word);

@@ -1,13 +1,13 @@
-//! `cargo xtask codegen`: makes what is committed and made: `proto/src/gen` from the `.proto` files, without a protocol
-//! compiler on the machine, the messages of Kafka's protocol, the YAML of the resource definitions, and what the chart
-//! makes of them.
+//! `cargo xtask codegen`: generates the checked-in files. These are `proto/src/gen` from the
+//! `.proto` files (without `protoc`), the Kafka protocol messages, the CRD YAML, and the derived
+//! chart files.
 //!
-//! protox parses the files; tonic's generator writes messages, clients and servers. The result is
-//! committed, and a test compares it with what would be made now.
+//! protox parses the `.proto` files, and tonic's generator writes messages, clients and servers.
+//! Tests check that the checked-in files are up to date.
 
 #![allow(
     clippy::print_stdout,
-    reason = "a command-line tool talks on the terminal"
+    reason = "a command-line tool prints to the terminal"
 )]
 
 mod chart;
@@ -21,16 +21,16 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use prost::Message;
 
-/// Where the code made of `.proto` files lives, below the top of the repository.
+/// Output directory for the protobuf code, relative to the repository root.
 const OUTPUT: &str = "proto/src/gen";
-/// Where the code made of Kafka's definitions lives.
+/// Output directory for the Kafka messages.
 const KAFKA_OUTPUT: &str = "proto/kafka/src/messages";
 
 fn main() -> Result<()> {
     write(repository())
 }
 
-/// The top folder of the repository.
+/// Returns the repository root.
 fn repository() -> &'static Path {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     package
@@ -39,7 +39,7 @@ fn repository() -> &'static Path {
         .expect("the crate is two folders deep")
 }
 
-/// Writes the made files and removes those that are made no more.
+/// Writes the generated files and removes obsolete ones.
 fn write(repository: &Path) -> Result<()> {
     write_folder(repository, OUTPUT, make(repository)?)?;
     write_folder(repository, KAFKA_OUTPUT, kafka::make(repository)?)?;
@@ -57,7 +57,7 @@ fn write(repository: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Makes a folder hold these files and no others.
+/// Replaces the contents of a directory with the given files.
 fn write_folder(repository: &Path, folder: &str, made: BTreeMap<PathBuf, Vec<u8>>) -> Result<()> {
     let output = repository.join(folder);
     fs::create_dir_all(&output)?;
@@ -74,7 +74,7 @@ fn write_folder(repository: &Path, folder: &str, made: BTreeMap<PathBuf, Vec<u8>
     Ok(())
 }
 
-/// The files that belong into [`OUTPUT`], by name.
+/// Generates the files for [`OUTPUT`], by name.
 fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let root = repository.join("proto");
     let mut sources = protos(&root.join("headwater"))?;
@@ -92,9 +92,9 @@ fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
         .context("generating Rust code")?;
 
     let mut made = read_files(scratch.path())?;
-    // Reflection has no use for comments and line numbers, which are most of the bytes.
+    // Reflection does not need comments and line numbers, which make up most of the size.
     let mut descriptors = descriptors;
-    // And what is internal is not shown to clients.
+    // Hide the internal services from clients.
     descriptors
         .file
         .retain(|file| !file.name().starts_with("headwater/internal/"));

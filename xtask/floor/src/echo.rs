@@ -1,13 +1,14 @@
-//! Floor of a single record: one message through stock tonic and back, no broker behind it.
+//! Baseline for single-record latency: one message round trip through stock tonic, without a
+//! broker.
 //!
-//! The service is written out by hand as tonic's generator would, since the contract in `proto`
-//! holds no echo. Windows and frames are raised on both ends as the broker and its clients do.
+//! The service is written by hand in the style of tonic's generator, because `proto` has no echo
+//! service. Window and frame sizes are raised on both ends, as in the broker and its clients.
 
 use std::convert::Infallible;
 use std::future::Ready;
 use std::net::Ipv4Addr;
 use std::pin::Pin;
-use std::task::{Context as Wakeup, Poll};
+use std::task::{Context as TaskContext, Poll};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
@@ -29,7 +30,7 @@ use tonic_prost::ProstCodec;
 use super::{Outcome, Server, histogram_us};
 use crate::process;
 
-/// As the broker and its clients set them.
+/// The same HTTP/2 settings as the broker and its clients.
 const STREAM_WINDOW_BYTES: u32 = 8 << 20;
 const CONNECTION_WINDOW_BYTES: u32 = 64 << 20;
 const FRAME_BYTES: u32 = 1 << 20;
@@ -37,40 +38,39 @@ const FRAME_BYTES: u32 = 1 << 20;
 const UNARY_PATH: &str = "/headwater.floor.Echo/Unary";
 const BIDI_PATH: &str = "/headwater.floor.Echo/Bidi";
 
-/// What to send.
+/// Options of the echo benchmark.
 #[derive(Args)]
 pub(crate) struct Load {
-    /// How to send.
+    /// The kind of RPC.
     #[arg(long, value_enum, default_value_t = Mode::Bidi)]
     mode: Mode,
-    /// Messages to measure, one at a time.
+    /// Number of messages to measure, sent one at a time.
     #[arg(long, default_value_t = 20_000)]
     messages: u64,
-    /// Bytes of a message.
+    /// Message size in bytes.
     #[arg(long, default_value_t = 1 << 10)]
     message_bytes: usize,
-    /// Messages before those that are measured.
+    /// Number of warm-up messages, which are not measured.
     #[arg(long, default_value_t = 1_000)]
     warmup: u64,
 }
 
-/// The two shapes of a call.
+/// The kind of RPC.
 #[derive(Clone, Copy, ValueEnum)]
 enum Mode {
-    /// A call for each message.
+    /// One call per message.
     Unary,
     /// All messages on one stream.
     Bidi,
 }
 
-/// What travels.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Message {
     #[prost(bytes = "bytes", tag = "1")]
     payload: Bytes,
 }
 
-/// Sends messages to a server of its own and measures.
+/// Starts an echo server and measures round trips to it.
 pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
     tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -114,7 +114,7 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
         })
 }
 
-/// One way of calling.
+/// An echo client for either [`Mode`].
 enum Client {
     Unary(tonic::client::Grpc<Channel>),
     Bidi {
@@ -187,7 +187,7 @@ pub(crate) fn serve() -> Result<()> {
         })
 }
 
-/// The service: what came in goes out.
+/// The echo service.
 #[derive(Clone)]
 struct Echo;
 
@@ -219,7 +219,7 @@ impl Service<http::Request<Body>> for Echo {
     type Error = Infallible;
     type Future = BoxFuture<Self::Response, Self::Error>;
 
-    fn poll_ready(&mut self, _: &mut Wakeup<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, _: &mut TaskContext<'_>) -> Poll<Result<(), Infallible>> {
         Poll::Ready(Ok(()))
     }
 

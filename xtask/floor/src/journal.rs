@@ -1,10 +1,11 @@
-//! The experiment of ADR 0007: appends to many partitions, made durable by a sync of each partition's file, or by one
-//! sync of a journal that all share.
+//! The experiment of ADR 0007: appends to many partitions, made durable either by syncing each
+//! partition's file or by one sync of a shared journal.
 //!
-//! Appends come in groups, as a storage thread finds them in its mailbox, each to a partition drawn at random. A
-//! segment file is allocated ahead from 1 MiB on, in chunks that double, which helps its sync; the broker's are not. Journal blocks are
-//! zero-filled and used again; the segments that a full block covers are synced by another thread while the next block
-//! fills, and the last checkpoint counts.
+//! Appends arrive in groups, as they do in a storage thread's mailbox, each for a random partition.
+//! From 1 MiB on, a segment file is preallocated in doubling chunks, which speeds up its sync; the
+//! broker's segments are not. Journal blocks are zero-filled and reused. Another thread syncs the
+//! segments covered by a full block while the next block fills, and the final checkpoint is
+//! included in the measurement.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -24,48 +25,49 @@ use serde_json::{Value, json};
 use super::histogram_us;
 use crate::process;
 
-/// How appends reach the medium.
+/// Strategy for making appends durable.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Way {
-    /// Each partition has a file, which is synced by itself.
+    /// One file per partition, each synced separately.
     Files,
-    /// The same files, synced later; and one journal, synced at once.
+    /// One file per partition, synced later, plus one journal that is synced immediately.
     Journal,
-    /// One file for all, and nothing else: what readers would have to read from.
+    /// Only one shared file, from which readers would also have to read.
     Shared,
 }
 
-/// What to append.
+/// Options of the journal experiment.
 #[derive(Args)]
 pub(crate) struct Load {
-    /// Where appends go.
+    /// Strategy for storing appends.
     #[arg(long, value_enum)]
     way: Way,
     /// Sync each group before the next one.
     #[arg(long)]
     sync: bool,
-    /// Partitions, each with a file of its own.
+    /// Number of partitions, each with its own file.
     #[arg(long, default_value_t = 1_000)]
     partitions: usize,
-    /// Bytes of an append.
+    /// Size of an append in bytes.
     #[arg(long, default_value_t = 1 << 10)]
     append_bytes: usize,
-    /// Appends of a group.
+    /// Number of appends per group.
     #[arg(long, default_value_t = 256)]
     group: usize,
-    /// How long.
+    /// Duration of the run in seconds.
     #[arg(long, default_value_t = 5)]
     seconds: u64,
-    /// Folder for the files; a temporary one by default.
+    /// Parent directory for the files; a temporary one by default.
     #[arg(long)]
     dir: Option<PathBuf>,
 }
 
-/// Before an append in the journal or the shared file: topic, partition, epoch, offset, generation, length, checksum.
+/// Size of the header before each append in the journal or shared file: topic, partition, epoch,
+/// offset, generation, length, checksum.
 const ENTRY_HEADER_BYTES: usize = 64;
 const BLOCK_BYTES: u64 = 64 << 20;
 const BLOCKS: usize = 2;
-/// As many as the broker's.
+/// The same number as in the broker.
 const SYNC_THREADS: usize = 8;
 const ALLOCATE_FROM_BYTES: u64 = 1 << 20;
 const ALLOCATE_MOST_BYTES: u64 = 64 << 20;
@@ -89,7 +91,7 @@ impl Segment {
     }
 }
 
-/// Appends until the time is over, and tells what that took.
+/// Appends for the configured duration and reports throughput, CPU time and latency.
 pub(crate) fn measure(load: &Load) -> Result<Value> {
     ensure!(
         0 < load.partitions && 0 < load.append_bytes && 0 < load.group,
@@ -202,7 +204,8 @@ impl Journal {
         sync: bool,
     ) -> Result<()> {
         if BLOCK_BYTES < self.position + entries.len() as u64 {
-            // Nothing is durable by this file alone, so nothing has to be synced before it is used again.
+            // Without syncing, durability never depends on the journal, so a block can be reused
+            // without a checkpoint.
             if sync {
                 self.next_block(segments)?;
             }
@@ -219,7 +222,7 @@ impl Journal {
         Ok(())
     }
 
-    /// Waits until the block that comes next is no longer needed.
+    /// Starts a checkpoint of the current block, and waits until the next block is free.
     fn next_block(&mut self, segments: &[Segment]) -> Result<()> {
         let covered = std::mem::take(&mut self.covered);
         let files = covered.iter().map(|one| Arc::clone(&segments[*one].file));
@@ -245,7 +248,7 @@ impl Journal {
 fn checkpoint(dirty: &Receiver<Vec<Arc<File>>>, done: &Sender<()>) -> io::Result<()> {
     for files in dirty {
         sync_all(&files)?;
-        // Nobody waits for the last one when no group is synced.
+        // There is no receiver for the last one if groups are not synced.
         let _ = done.send(());
     }
     Ok(())

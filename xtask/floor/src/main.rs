@@ -1,12 +1,13 @@
-//! `cargo xtask floor`: the least that a machine needs for what a broker does, as programs to measure beside it.
+//! `cargo xtask floor`: minimal programs that do only the essential work of a broker, as baselines
+//! (floors) for benchmarks.
 //!
-//! A ratio to a floor of the same minute says something; a rate alone says how fast the machine
-//! was. Each floor has a server process of its own, so that its CPU time is known apart from
-//! that of the load.
+//! A raw rate mostly reflects the machine; the ratio to a floor measured in the same minute is
+//! meaningful. Each floor runs its server in a separate process, so that its CPU time is measured
+//! apart from the load generator's.
 
 #![allow(
     clippy::print_stdout,
-    reason = "a command-line tool talks on the terminal"
+    reason = "a command-line tool prints to the terminal"
 )]
 
 mod echo;
@@ -25,10 +26,10 @@ use clap::{Parser, Subcommand};
 use hdrhistogram::Histogram;
 use serde_json::{Value, json};
 
-/// What to measure, and where.
+/// Measures minimal baselines for broker benchmarks.
 #[derive(Parser)]
 struct Arguments {
-    /// Processors that the floor's server may run on, as `taskset` takes them [default: all]
+    /// CPUs for the floor's server, in `taskset` syntax [default: all]
     #[arg(long, value_name = "LIST")]
     server_cpus: Option<String>,
     #[command(subcommand)]
@@ -38,11 +39,11 @@ struct Arguments {
 /// The floor programs.
 #[derive(Subcommand)]
 enum Floor {
-    /// Batches over a loopback socket, CRC-32C, file write, ack: the floor of bulk produce.
+    /// Baseline for bulk produce: batches over a loopback socket, CRC-32C, file write, ack.
     SocketWrite(socket_write::Load),
-    /// One message at a time through stock tonic and back: the floor of a single record.
+    /// Baseline for a single record: one message round trip at a time through stock tonic.
     Echo(echo::Load),
-    /// Objects through opendal, written and read: the floor of the tier.
+    /// Baseline for the tier: objects written and read through opendal.
     Store(store::Load),
     /// Appends to many partitions, synced file by file or through a shared journal: the experiment of ADR 0007.
     Journal(journal::Load),
@@ -80,27 +81,27 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// A server ends when the load does, however that comes about: they share a pipe.
+/// Exits the server when the load generator exits for any reason, which closes the pipe on stdin.
 fn end_with_the_load() {
     thread::spawn(|| {
-        // Whatever it returns, there is nobody at the other end.
+        // Any result means that the parent is gone.
         let _ = std::io::stdin().read_to_end(&mut Vec::new());
         std::process::exit(0);
     });
 }
 
-/// A floor's server in a process of its own; ends with this value.
+/// A floor's server in a separate process. Killed on drop.
 struct Server {
     child: Child,
     port: u16,
 }
 
 impl Server {
-    /// Starts this very program with other arguments. A server prints its port first.
+    /// Starts this executable with other arguments. A server first prints its port.
     fn start(arguments: &[&str], cpus: Option<&str>) -> Result<Server> {
         let own = std::env::current_exe()?;
         let mut command = match cpus {
-            // Becomes the server: the process id stays.
+            // `taskset` execs the server, so the process id stays the same.
             Some(cpus) => {
                 let mut command = Command::new("taskset");
                 command.args(["--cpu-list", cpus]).arg(own);
@@ -133,13 +134,13 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // It may have ended by itself, which is as good.
+        // The process may already have exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// What was sent, how long it took, and what that cost the server.
+/// The volume, duration, server CPU time and latency of a run.
 struct Outcome {
     records: u64,
     bytes: u64,
@@ -169,7 +170,7 @@ impl Outcome {
     }
 }
 
-/// Latencies from 1 us to a minute, to three digits.
+/// Returns a histogram for latencies from 1 us to a minute, with three significant digits.
 fn histogram_us() -> Histogram<u64> {
     Histogram::new_with_bounds(1, 60_000_000, 3).expect("the bounds are in order")
 }

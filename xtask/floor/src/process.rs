@@ -1,10 +1,10 @@
-//! What the kernel says of a process, from `/proc`: CPU time and memory. Linux only.
+//! CPU time and memory of a process, read from `/proc`. Linux only.
 
 use std::fs;
 
 use anyhow::{Context, Result};
 
-/// User and system CPU time of a living process and its threads so far, in seconds.
+/// Returns the user and system CPU time of a running process and its threads, in seconds.
 pub(crate) fn cpu_seconds(pid: u32) -> Result<f64> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
     // The second field is the program's name in parentheses and may itself hold spaces.
@@ -18,7 +18,7 @@ pub(crate) fn cpu_seconds(pid: u32) -> Result<f64> {
     Ok((user + system) / CLOCK_TICKS_PER_SECOND)
 }
 
-/// Resident memory of a living process, in bytes.
+/// Returns the resident memory of a running process, in bytes.
 pub(crate) fn resident_bytes(pid: u32) -> Result<u64> {
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));

@@ -1,7 +1,8 @@
-//! Floor of bulk produce: a socket, a checksum and a file, with nothing around them.
+//! Baseline for bulk produce: only a socket, a checksum and a file.
 //!
-//! On the wire: length (4 bytes, big endian), CRC-32C of the batch (4 bytes), batch. The server
-//! checks the CRC, appends the batch to a file, without fsync unless asked for, and answers with one byte.
+//! Wire format: length (4 bytes, big endian), CRC-32C of the batch (4 bytes), batch. The server
+//! verifies the CRC, appends the batch to a file, syncs it only with `--sync`, and replies with one
+//! byte.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -18,28 +19,28 @@ use serde_json::Value;
 use super::{Outcome, Server, histogram_us};
 use crate::process;
 
-/// Batches that are written and synced together at most.
+/// Maximum number of batches in one group commit.
 const GROUP_MAX: usize = 1_024;
 
-/// What to send.
+/// Options of the socket-write benchmark.
 #[derive(Args)]
 pub(crate) struct Load {
-    /// Bytes to send in all.
+    /// Total bytes to send.
     #[arg(long, default_value_t = 4 << 30)]
     bytes: u64,
-    /// Bytes of a batch.
+    /// Batch size in bytes.
     #[arg(long, default_value_t = 1 << 20)]
     batch_bytes: usize,
-    /// Bytes of a record; only for counting.
+    /// Record size in bytes; used only to count records.
     #[arg(long, default_value_t = 1 << 10)]
     record_bytes: usize,
-    /// Batches that may be unacknowledged.
+    /// Maximum number of unacknowledged batches.
     #[arg(long, default_value_t = 16)]
     in_flight: usize,
-    /// Acknowledge what is on the medium: everything that has come meanwhile is written and synced together.
+    /// Sync before acknowledging, using group commit.
     #[arg(long)]
     sync: bool,
-    /// Folder for the file; a temporary one by default.
+    /// Parent directory for the file; a temporary one by default.
     #[arg(long)]
     dir: Option<PathBuf>,
 }
@@ -47,18 +48,18 @@ pub(crate) struct Load {
 /// Settings of the server.
 #[derive(Args)]
 pub(crate) struct Serve {
-    /// Folder for the file.
+    /// Directory for the file.
     dir: PathBuf,
     /// Sync before each ack.
     #[arg(long)]
     sync: bool,
 }
 
-/// Sends batches to a server of its own and measures.
+/// Starts a server and measures sending batches to it.
 pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
     ensure!(
         0 < load.in_flight && 0 < load.batch_bytes,
-        "nothing can be in flight"
+        "--in-flight and --batch-bytes must be positive"
     );
     let scratch = match &load.dir {
         Some(dir) => tempfile::tempdir_in(dir)?,
@@ -79,7 +80,7 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
     let batches = load.bytes.div_ceil(load.batch_bytes as u64);
     let cpu_before = process::cpu_seconds(server.pid())?;
     let start = Instant::now();
-    // The queue's length is the window: sending waits while it is full.
+    // The channel's capacity is the window: sending blocks while it is full.
     let (sent, unacknowledged) = sync_channel::<Instant>(load.in_flight);
     let reader = thread::spawn(move || -> Result<_> {
         let mut latency_us = histogram_us();
@@ -114,7 +115,7 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
     )
 }
 
-/// One batch of bytes that do not compress, with its length and checksum before it.
+/// Returns one frame with an incompressible batch.
 fn frame(batch_bytes: usize) -> Vec<u8> {
     let mut state = 0x9e37_79b9_7f4a_7c15_u64;
     let batch: Vec<u8> = std::iter::repeat_with(|| {
@@ -128,13 +129,13 @@ fn frame(batch_bytes: usize) -> Vec<u8> {
     [&head(&batch)[..], &batch].concat()
 }
 
-/// What stands before a batch: its length and checksum.
+/// Returns the frame header of a batch: its length and checksum.
 pub(crate) fn head(batch: &[u8]) -> [u8; 8] {
     let (length, crc) = (batch.len() as u64, crc_fast::crc32_iscsi(batch));
     (length << 32 | u64::from(crc)).to_be_bytes()
 }
 
-/// Takes batches until killed.
+/// Receives batches until killed.
 pub(crate) fn serve(serve: &Serve) -> Result<()> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     println!("{}", listener.local_addr()?.port());
@@ -159,7 +160,7 @@ fn store(mut connection: TcpStream, mut file: File) -> Result<()> {
     Ok(())
 }
 
-/// Group commit: while the medium is busy with one group, the next one gathers.
+/// Group commit: the next group accumulates while the disk syncs the current one.
 fn store_synced(mut connection: TcpStream, mut file: File) -> Result<()> {
     let mut acks = connection.try_clone()?;
     let (send, batches) = sync_channel::<Vec<u8>>(GROUP_MAX);
@@ -187,7 +188,7 @@ fn store_synced(mut connection: TcpStream, mut file: File) -> Result<()> {
     writer.join().expect("the writer does not panic")
 }
 
-/// Reads a batch and checks it. False at the end.
+/// Reads a batch and verifies its checksum. Returns false at the end of the stream.
 pub(crate) fn receive(connection: &mut TcpStream, batch: &mut Vec<u8>) -> Result<bool> {
     let mut head = [0; 8];
     if connection.read_exact(&mut head).is_err() {

@@ -1,9 +1,10 @@
-//! Floor of the tier: objects written and read through opendal, with nothing around them.
+//! Baseline for the tier: objects written and read directly through opendal.
 //!
-//! An object is written from a local file, checksummed on the way, closed (opendal's fs syncs it then), and read back
-//! to be checksummed again, as the tier verifies what it has uploaded; the cold read is sequential, by ranges of 1 MiB,
-//! several at once, checksummed. If asked for, it is done once more for a reader in a process of its own: each range
-//! goes there over a loopback socket as `socket_write` sends batches, and the reader checks the CRC-32C.
+//! An object is written from a local file while being checksummed, closed (which syncs it in
+//! opendal's fs backend), and read back to verify the checksum, as the tier does after an upload.
+//! The cold read is sequential, in several concurrent 1 MiB ranges, and checksummed. Optionally, it
+//! is repeated for a reader in a separate process: each range is sent over a loopback socket in the
+//! format of `socket_write`, and the reader verifies the CRC-32C.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -25,46 +26,47 @@ use tokio::sync::Mutex;
 
 use super::{Server, socket_write};
 
-/// What to write and read.
+/// Options of the store benchmark.
 #[derive(Args)]
 pub(crate) struct Load {
-    /// Bytes in all.
+    /// Total bytes.
     #[arg(long, default_value_t = 1 << 30)]
     bytes: u64,
-    /// Bytes of an object.
+    /// Object size in bytes.
     #[arg(long, default_value_t = 16 << 20)]
     object_bytes: u64,
-    /// Objects that are written, or read, at once.
+    /// Number of objects written or read concurrently.
     #[arg(long, default_value_t = 1)]
     at_once: usize,
-    /// Folder for the objects; a temporary one by default.
+    /// Parent directory for the objects; a temporary one by default.
     #[arg(long)]
     dir: Option<PathBuf>,
-    /// An S3 server instead, http://HOST:PORT, with the credentials of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+    /// Use the S3 server at http://HOST:PORT, with credentials from AWS_ACCESS_KEY_ID and
+    /// AWS_SECRET_ACCESS_KEY
     #[arg(long, requires = "s3_bucket")]
     s3_endpoint: Option<String>,
-    /// Bucket of the server
+    /// Bucket on the S3 server
     #[arg(long, requires = "s3_endpoint")]
     s3_bucket: Option<String>,
-    /// Read once more, for a reader on these processors, as `taskset` takes them
+    /// Repeat the read for a reader process on these CPUs, in `taskset` syntax
     #[arg(long, value_name = "LIST")]
     reader_cpus: Option<String>,
 }
 
-/// A server of one's own does not care.
+/// Self-hosted servers accept any region.
 const S3_REGION: &str = "us-east-1";
 
 const PIECE_BYTES: usize = 1 << 20;
 const RANGE_BYTES: u64 = 1 << 20;
 const RANGES_AT_ONCE: usize = 4;
-/// What S3 takes as a part at least.
+/// The minimum part size in S3.
 const CHUNK_BYTES: usize = 5 << 20;
 
-/// Writes and reads, and prints how long both took.
+/// Writes and reads the objects, and reports the throughput of both.
 pub(crate) fn measure(load: &Load) -> Result<Value> {
     ensure!(
         0 < load.object_bytes && 0 < load.at_once,
-        "there is something to do"
+        "--object-bytes and --at-once must be positive"
     );
     let scratch = match &load.dir {
         Some(dir) => tempfile::tempdir_in(dir)?,
@@ -74,7 +76,7 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
     write_source(&source, load.object_bytes)?;
     let operator = match (&load.s3_endpoint, &load.s3_bucket) {
         (Some(endpoint), Some(bucket)) => {
-            // No harm if it is chosen already.
+            // A provider may already be installed.
             drop(rustls::crypto::ring::default_provider().install_default());
             HttpTransporter::install_default(ReqwestTransport::default());
             let server = services::S3::default().endpoint(endpoint).bucket(bucket);
@@ -84,7 +86,7 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
             let root = scratch.path().join("objects");
             let root = root
                 .to_str()
-                .context("the folder is not named in Unicode")?;
+                .context("the directory name is not UTF-8")?;
             Operator::new(services::Fs::default().root(root))?
         }
     };
@@ -114,8 +116,8 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
     }))
 }
 
-/// Sends all objects to a reader, as many at once as are read at once, over one connection as a consumer has it. The
-/// reader's word that it has everything counts, too.
+/// Sends all objects to a reader over a single connection, like a consumer's, with the same
+/// concurrency as the read. The time includes the reader's final confirmation.
 async fn send_all(
     operator: &Operator,
     objects: &[String],
@@ -155,7 +157,8 @@ async fn send(
     Ok(())
 }
 
-/// Takes what `send_all` sends and checks it, then says how many bytes that was; until killed.
+/// Receives and verifies the data from `send_all`, then replies with the byte count. Runs until
+/// killed.
 pub(crate) fn serve_reader() -> Result<()> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     println!("{}", listener.local_addr()?.port());
@@ -230,7 +233,7 @@ async fn write(
     writer.close().await?;
     ensure!(
         crc.finalize() == checksum(operator, object, bytes).await?,
-        "what was read is not what was written"
+        "the checksum of the object differs from that of the source"
     );
     Ok(())
 }
@@ -251,7 +254,7 @@ async fn checksum(operator: &Operator, object: &str, bytes: u64) -> Result<u64> 
     Ok(crc.await?.finalize())
 }
 
-/// An object in order, several ranges being read at once.
+/// Streams an object in order, reading several ranges concurrently.
 fn pieces<'a>(
     operator: &'a Operator,
     object: &'a str,

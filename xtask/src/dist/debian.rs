@@ -1,18 +1,19 @@
-//! A Debian package: an `ar` archive of a version, a tar of what dpkg is told, and a tar of the files; see deb(5).
+//! A Debian package: an `ar` archive of the format version, the control tarball and the data
+//! tarball. See deb(5).
 
 use anyhow::Result;
 
 use super::gzip;
 use crate::tree::{File, Tree, pack};
 
-/// The file that belongs to whoever runs the machine: an upgrade keeps their changes.
+/// The conffile. Upgrades preserve the administrator's changes to it.
 pub(super) const CONFIGURATION: &str = "etc/headwater/broker.yaml";
 
-/// Run by dpkg after the files are there, and before they go.
+/// Maintainer scripts that dpkg runs after installation and before removal.
 const AFTER_INSTALLATION: &str = include_str!("postinst");
 const BEFORE_REMOVAL: &str = include_str!("prerm");
 
-/// The package, and the name of its file.
+/// Returns the package's file name and contents.
 pub(super) fn package(
     tree: &Tree,
     version: &str,

@@ -1,7 +1,7 @@
-//! A docker-archive: a tar of `manifest.json`, the image's configuration, and its layer.
+//! A docker-archive: a tar of `manifest.json`, the image configuration and its layer.
 //!
-//! The manifest names the other two, which are named by their SHA-256. The configuration carries
-//! the layer's hash, so that its own hash stands for the whole content; it is the image's id.
+//! The manifest refers to the other two, which are named by their SHA-256. The configuration
+//! contains the layer's hash, so its own hash covers the whole content and is the image id.
 
 use std::fmt::Write;
 use std::time::{Duration, UNIX_EPOCH};
@@ -14,9 +14,9 @@ use tar::Builder;
 use super::layout::NONROOT;
 use crate::tree::{File, append};
 
-/// What makes an image.
+/// The inputs of an image.
 pub(super) struct Image<'a> {
-    /// Architecture in the words of container images.
+    /// OCI architecture name, such as `amd64`.
     pub(super) architecture: &'static str,
     /// The file system, as [`crate::tree::pack`] packs it.
     pub(super) layer: Vec<u8>,
@@ -24,24 +24,22 @@ pub(super) struct Image<'a> {
     pub(super) repository: &'a str,
     /// Version of the programs.
     pub(super) version: &'a str,
-    /// Seconds since 1970.
+    /// Unix time in seconds.
     pub(super) created: u32,
 }
 
-/// An image, packed.
 pub(super) struct Packed {
-    /// The archive.
     pub(super) bytes: Vec<u8>,
-    /// Name with the tag that no other content has.
+    /// Image name with a content-derived tag.
     pub(super) content_tag: String,
 }
 
-/// The name that container images and Debian have for an architecture.
+/// Converts a Rust architecture name to the one that OCI images and Debian use.
 pub(crate) fn architecture(rust: &str) -> Result<&'static str> {
     match rust {
         "x86_64" => Ok("amd64"),
         "aarch64" => Ok("arm64"),
-        other => bail!("nothing is packed for {other}"),
+        other => bail!("unsupported architecture {other}"),
     }
 }
 
@@ -79,7 +77,7 @@ pub(super) fn pack(image: Image<'_>) -> Result<Packed> {
     })
 }
 
-/// The image's configuration, as JSON, after the OCI image specification.
+/// Returns the image configuration as JSON, following the OCI image specification.
 fn config(image: &Image<'_>, layer_hash: &str) -> Vec<u8> {
     let created = UNIX_EPOCH + Duration::from_secs(image.created.into());
     let created = humantime::format_rfc3339_seconds(created).to_string();
@@ -91,7 +89,7 @@ fn config(image: &Image<'_>, layer_hash: &str) -> Vec<u8> {
             "User": format!("{NONROOT}:{NONROOT}"),
             "Env": ["PATH=/usr/bin"],
             "Entrypoint": ["/usr/bin/headwater-broker"],
-            // Clients, brokers among themselves, and probes with metrics.
+            // gRPC clients, Kafka clients, internal traffic, and probes and metrics.
             "ExposedPorts": { "7650/tcp": {}, "9092/tcp": {}, "7651/tcp": {}, "7680/tcp": {} },
             "Labels": {
                 "org.opencontainers.image.title": "headwater",
@@ -107,7 +105,7 @@ fn config(image: &Image<'_>, layer_hash: &str) -> Vec<u8> {
     config.to_string().into_bytes()
 }
 
-/// SHA-256 in hexadecimal digits.
+/// Returns the SHA-256 digest in hex.
 pub(crate) fn sha256(bytes: &[u8]) -> String {
     Sha256::digest(bytes)
         .iter()
@@ -140,7 +138,7 @@ mod tests {
         pack(image).unwrap()
     }
 
-    /// Paths with headers and contents, in order.
+    /// Returns the path, header and content of each entry, in order.
     fn read(bytes: &[u8]) -> Vec<(String, Header, Vec<u8>)> {
         let mut archive = Archive::new(bytes);
         let entries = archive.entries().unwrap();

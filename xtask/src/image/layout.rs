@@ -1,12 +1,12 @@
-//! What the image's file system holds.
+//! The contents of the image's file system.
 
 use crate::tree::{File, Tree};
 
-/// The user that everything runs as, outside the range that systems hand out. In the image's
-/// configuration it is a number: Kubernetes proves `runAsNonRoot` only of numbers.
+/// The UID that everything runs as, outside the range that systems assign. The image configuration
+/// uses the number, because Kubernetes can verify `runAsNonRoot` only for numeric users.
 pub(super) const NONROOT: u32 = 65532;
 
-/// Accounts, for programs that ask for their own name. Nobody can log in.
+/// `/etc/passwd`, for programs that look up their user name. No account can log in.
 const PASSWD: &str = "\
 root:x:0:0:root:/:/sbin/nologin
 nonroot:x:65532:65532:nonroot:/var/lib/headwater:/sbin/nologin
@@ -20,7 +20,7 @@ nonroot:x:65532:
 nobody:x:65534:
 ";
 
-/// All files, with this binary.
+/// Returns all files of the image, including `binary`.
 pub(super) fn files(binary: Vec<u8>) -> Tree {
     let mut files = Tree::from([
         ("etc".to_owned(), File::directory(0o755, 0)),
@@ -31,7 +31,7 @@ pub(super) fn files(binary: Vec<u8>) -> Tree {
         ("usr/bin".to_owned(), File::directory(0o755, 0)),
         ("var".to_owned(), File::directory(0o755, 0)),
         ("var/lib".to_owned(), File::directory(0o755, 0)),
-        // A volume's place; without one, the broker may write here.
+        // The volume's mount point. Writable by the broker even without a volume.
         (
             "var/lib/headwater".to_owned(),
             File::directory(0o750, NONROOT),

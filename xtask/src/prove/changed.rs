@@ -1,4 +1,4 @@
-//! `--changed`: the proofs that a change calls for.
+//! `--changed`: selects the proofs that a change affects.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -11,7 +11,7 @@ const DETERMINISTIC: &[&str] = &[
     "proto/record",
     "proto/settings",
 ];
-/// Everything that a test of broker processes runs.
+/// The sources that every test of broker processes depends on.
 const PROCESSES: &[&str] = &[
     "broker",
     "proto",
@@ -82,7 +82,7 @@ pub(super) enum Proof {
 }
 
 impl Proof {
-    /// A change of these paths, or below them, calls for this proof.
+    /// Returns the paths whose changes require running this proof.
     pub(super) fn inputs(self) -> Vec<&'static str> {
         match self {
             Proof::TierSimulation | Proof::GroupSimulation | Proof::ClusterSimulation => {

@@ -7,12 +7,12 @@ use anyhow::Result;
 
 use crate::{execute, programs};
 
-/// Its clusters must upgrade one broker at a time.
+/// Clusters of this release must support a rolling upgrade.
 const RELEASED_COMMIT: &str = "cef6a7d";
 pub(super) const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
 pub(super) const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
 
-/// The directory with its programs.
+/// Returns the directory with the release's programs.
 pub(super) fn programs() -> Result<PathBuf> {
     match std::env::var_os(PROGRAMS_VARIABLE) {
         Some(directory) => Ok(std::path::absolute(directory)?),
@@ -23,7 +23,7 @@ pub(super) fn programs() -> Result<PathBuf> {
     }
 }
 
-/// Its source tree, in which `cargo xtask image` has run.
+/// Returns the release's source tree, in which `cargo xtask image` has run.
 pub(super) fn checkout() -> Result<PathBuf> {
     if let Some(directory) = std::env::var_os(CHECKOUT_VARIABLE) {
         return Ok(std::path::absolute(directory)?);

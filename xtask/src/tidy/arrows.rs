@@ -1,28 +1,28 @@
-//! Who may depend on whom. THINK HARD ABOUT THE LAYERS BEFORE CHANGING THE TABLE.
+//! The allowed dependencies of each crate. THINK HARD ABOUT THE LAYERS BEFORE CHANGING THE TABLE.
 //!
-//! A crate exists to keep a dependency out; ARCHITECTURE.md gives the reasons.
+//! Each crate boundary exists to keep a dependency out; ARCHITECTURE.md gives the reasons.
 
 use cargo_metadata::{DependencyKind, MetadataCommand};
 
-/// What one crate may use, not counting its tests.
+/// The allowed dependencies of one crate, excluding dev-dependencies.
 struct Rule {
     krate: &'static str,
-    /// Crates of this repository.
+    /// Workspace crates.
     ours: &'static [&'static str],
-    /// Crates of others.
+    /// Third-party crates.
     others: Others,
 }
 
 enum Others {
-    /// These and no more: for crates that must stay deterministic, or lean.
+    /// An allowlist, for crates that must stay deterministic or lean.
     Only(&'static [&'static str]),
-    /// Anything but these: for the edges, where the libraries come and go.
+    /// A denylist, for outer crates whose dependencies change often.
     AnyBut(&'static [&'static str]),
 }
 use Others::{AnyBut, Only};
 
 const KUBERNETES: &[&str] = &["kube", "k8s-openapi", "schemars", "opendal"];
-/// `cli` and `e2e` talk to brokers through the SDK and never by hand.
+/// `cli` and `e2e` must use the SDK, never gRPC directly.
 const WIRE: &[&str] = &["opendal", "tonic", "tonic-prost", "prost"];
 
 const TABLE: &[Rule] = &[
@@ -68,7 +68,7 @@ const TABLE: &[Rule] = &[
     Rule {
         krate: "headwater-log",
         ours: &["headwater-record"],
-        // rustix: the system calls that the standard library lacks, for the one disk file.
+        // rustix: system calls that the standard library lacks, used only by the disk module.
         others: Only(&[
             "bytes",
             "crc-fast",
@@ -83,7 +83,7 @@ const TABLE: &[Rule] = &[
         ours: &["headwater-log", "headwater-record", "headwater-settings"],
         // prost: for messages that the core itself keeps on disk, never for the wire contract.
         // regex: groups subscribe to topics by pattern; it needs no more time than the name is long.
-        // strsim: an unknown topic is refused with the nearest name that exists.
+        // strsim: an unknown topic is rejected with the nearest name that exists.
         others: Only(&[
             "bytes",
             "prost",
@@ -97,7 +97,8 @@ const TABLE: &[Rule] = &[
     Rule {
         krate: "headwater-tier",
         ours: &["headwater-log", "headwater-record"],
-        // opendal: object stores, behind the one trait `Store`. prost: for messages that the tier itself keeps in objects.
+        // opendal: object stores, behind the `Store` trait. prost: for messages that the tier
+        // stores in objects.
         others: Only(&[
             "async-trait",
             "bytes",
@@ -164,7 +165,7 @@ const TABLE: &[Rule] = &[
     Rule {
         krate: "headwater-crds",
         ours: &["headwater-settings"],
-        // serde_json: the macro of kube makes use of it.
+        // serde_json: required by kube's derive macro.
         others: Only(&[
             "k8s-openapi",
             "kube",
@@ -177,7 +178,7 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-operator",
-        // core: names and limits, for the operator must judge as the brokers do.
+        // core: names and limits, because the operator must validate as the brokers do.
         ours: &[
             "headwater-core",
             "headwater-crds",
@@ -194,22 +195,22 @@ const TABLE: &[Rule] = &[
             "headwater-record",
             "headwater-tier",
         ],
-        // Nothing that has threads, clocks or dice of its own.
+        // Nothing with its own threads, clocks or randomness.
         others: Only(&["anyhow", "async-trait", "bytes", "clap", "futures", "uuid"]),
     },
-    // Whoever builds the image waits for this one: nothing large.
+    // No large dependencies, because every image build compiles this crate first.
     Rule {
         krate: "xtask",
         ours: &["headwater-settings"],
         others: AnyBut(&["kube", "opendal", "tonic", "tokio"]),
     },
-    // Only types, or it could not be built when the generated code is broken.
+    // Only types, so that it builds even when the generated code is broken.
     Rule {
         krate: "headwater-codegen",
         ours: &["headwater-crds"],
         others: AnyBut(&[]),
     },
-    // A floor must not run our code.
+    // A baseline must not run Headwater's code.
     Rule {
         krate: "headwater-floor",
         ours: &[],
@@ -258,7 +259,7 @@ fn dependencies_follow_the_table() {
         }
     }
     super::expect_none(
-        "dependencies against the table in xtask/src/tidy/arrows.rs",
+        "dependencies that violate the table in xtask/src/tidy/dependencies.rs",
         &findings,
     );
 }

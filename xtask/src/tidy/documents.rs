@@ -1,4 +1,4 @@
-//! Links in the documents and paths on the map lead somewhere.
+//! Links in the documentation and paths in ARCHITECTURE.md must resolve.
 
 use std::fs;
 

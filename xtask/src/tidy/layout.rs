@@ -1,10 +1,10 @@
-//! The tree stays readable: small files, documented crates, a map without holes.
+//! Source files must be small, and every crate must be documented and listed in ARCHITECTURE.md.
 
 use cargo_metadata::MetadataCommand;
 
 use super::{expect_none, files};
 
-/// Lines from which a file is surely two files; 100 to 400 feel right.
+/// A file of this many lines should be split. Aim for 100 to 400.
 const FILE_LINES_MAX: usize = 800;
 
 #[test]
@@ -52,5 +52,5 @@ fn every_crate_says_what_it_is_and_stands_on_the_map() {
             ));
         }
     }
-    expect_none("crates and the map", &findings);
+    expect_none("undocumented crates", &findings);
 }

@@ -1,8 +1,8 @@
-//! Nothing half-done stays, and nothing tells of the machine that it was written on.
+//! The repository must contain no unfinished work and no paths from a developer's machine.
 
 use super::{expect_none, files};
 
-/// Marks of unfinished work, split so that this file does not find itself.
+/// Markers of unfinished work, split so that this file does not match them.
 const UNFINISHED: &[&str] = &[
     concat!("TO", "DO"),
     concat!("FIX", "ME"),
@@ -13,7 +13,7 @@ const UNFINISHED: &[&str] = &[
     concat!("<<<<", "<<< "),
 ];
 
-/// Places on one developer's machine.
+/// Path prefixes specific to a developer's machine.
 const MACHINE: &[&str] = &[
     concat!("/wo", "rk/"),
     concat!("/ro", "ot/"),
@@ -28,7 +28,7 @@ fn no_unfinished_work_is_left() {
 
 #[test]
 fn no_path_of_a_machine_is_written_down() {
-    check("paths of a machine", MACHINE);
+    check("local paths", MACHINE);
 }
 
 #[test]

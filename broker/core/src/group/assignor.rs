@@ -1,4 +1,4 @@
-//! Who is to read what: pure functions of the subscriptions and of who has what now.
+//! Partition assignors: pure functions of the subscriptions and the current assignment.
 
 mod sticky;
 
@@ -8,24 +8,24 @@ use headwater_log::PartitionKey;
 
 use crate::ids::{PartitionIdx, TopicId};
 
-/// How partitions are divided among members.
+/// Strategy for assigning partitions to members.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub enum Assignor {
-    /// As evenly as possible, with as few partitions as possible changing hands.
+    /// Balances the load while moving as few partitions as possible.
     #[default]
     Sticky,
-    /// Neighbouring partitions of each topic together; the same numbers of several topics go to one
-    /// member if the same members subscribe to them.
+    /// Assigns a contiguous range of each topic. Topics with the same subscribers are
+    /// co-partitioned: equal partition indexes go to the same member.
     Range,
-    /// One partition after the other to one member after the other.
+    /// Assigns partitions to members in rotation.
     RoundRobin,
 }
 
-/// A topic to be divided. Members are numbers here.
+/// A topic to assign. Members are identified by index.
 pub(super) struct Shared {
     pub(super) topic: TopicId,
     pub(super) partitions: u32,
-    /// Who subscribes to it, ascending; at least one.
+    /// Subscribers in ascending order. Never empty.
     pub(super) members: Vec<usize>,
 }
 
@@ -35,12 +35,12 @@ impl Shared {
     }
 }
 
-/// A member for each partition.
+/// The owner of each partition.
 pub(super) type Division = BTreeMap<PartitionKey, usize>;
 
 impl Assignor {
-    /// Divides the partitions of all topics among those who subscribe to them. `present` says who has
-    /// them so far; only [`Assignor::Sticky`] looks at it.
+    /// Assigns the partitions of all topics to their subscribers. Only [`Assignor::Sticky`] uses
+    /// the `current` assignment.
     pub(super) fn divide(self, topics: &[Shared], present: &Division) -> Division {
         match self {
             Assignor::Sticky => sticky::divide(topics, present),
@@ -71,7 +71,7 @@ fn round_robin(topics: &[Shared]) -> Division {
             let later = topic.members.iter().find(|&&member| member >= next);
             let member = *later
                 .or(topic.members.first())
-                .expect("somebody subscribes");
+                .expect("a topic has at least one subscriber");
             division.insert(key, member);
             next = member + 1;
         }
@@ -88,7 +88,7 @@ mod tests {
 
     const ALL: [Assignor; 3] = [Assignor::Sticky, Assignor::Range, Assignor::RoundRobin];
 
-    /// Topics by number of partitions and members.
+    /// Builds topics from partition counts and subscribers.
     fn topics(shapes: &[(u32, &[usize])]) -> Vec<Shared> {
         let shared = |(number, (partitions, members)): (usize, &(u32, &[usize]))| Shared {
             topic: topic_id(number as u128 + 1),
@@ -98,7 +98,7 @@ mod tests {
         shapes.iter().enumerate().map(shared).collect()
     }
 
-    /// The members of each topic's partitions.
+    /// Returns the owner of each partition, by topic.
     fn owners(topics: &[Shared], division: &Division) -> Vec<Vec<usize>> {
         let owners = |topic: &Shared| topic.keys().map(|key| division[&key]).collect();
         topics.iter().map(owners).collect()
@@ -155,7 +155,7 @@ mod tests {
 
     #[test]
     fn sticky_evens_out_what_different_subscriptions_allow() {
-        // Member 0 alone reads the first topic, so that it gets nothing of the second.
+        // Only member 0 subscribes to the first topic, so it gets no partition of the second.
         let topics = topics(&[(6, &[0]), (6, &[0, 1, 2])]);
         let present = topics[1].keys().map(|key| (key, 0)).collect();
         let division = Assignor::Sticky.divide(&topics, &present);
@@ -189,12 +189,12 @@ mod tests {
                     prop_assert!(owners.iter().all(|owner| topic.members.contains(owner)));
                 }
                 let again = assignor.divide(&topics, &division);
-                prop_assert_eq!(division, again, "dividing again must move nothing");
+                prop_assert_eq!(division, again, "reassigning must move nothing");
             }
         }
 
         #[test]
-        fn sticky_is_even_where_all_subscribe_to_the_same(
+        fn sticky_is_balanced_with_equal_subscriptions(
             before in 1..9_usize, after in 1..9_usize, counts in proptest::collection::vec(0..20_u32, 1..4),
         ) {
             let group = |members: usize| {

@@ -1,5 +1,5 @@
-//! What groups have committed, in a form that outlives their coordinator: for the tier, and for a directory that was
-//! restored from it. `docs/format/groups.md` describes it.
+//! Backups of committed offsets, for the tier and for data directories restored from it.
+//! `docs/format/groups.md` describes the format.
 
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
@@ -12,12 +12,10 @@ use super::state::CommittedOffset;
 use crate::metadata::WireError;
 use crate::pb::group as pb;
 
-/// The offsets of a group.
+/// The committed offsets of a group.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GroupOffsets {
-    /// The group.
     pub key: GroupKey,
-    /// Its place in each partition that has one.
     pub offsets: Vec<(PartitionKey, CommittedOffset)>,
 }
 
@@ -31,7 +29,7 @@ impl From<&GroupDescription> for GroupOffsets {
 }
 
 impl GroupOffsets {
-    /// Encodes the offsets of groups; the same groups are the same bytes.
+    /// Encodes the offsets of groups. The encoding is deterministic.
     pub fn encode(groups: &[GroupOffsets]) -> Vec<u8> {
         let offset = |(partition, committed): &(PartitionKey, CommittedOffset)| pb::OffsetBackup {
             topic: partition.topic.into(),
@@ -48,10 +46,10 @@ impl GroupOffsets {
         pb::Backup { groups }.encode_to_vec()
     }
 
-    /// Reads what [`GroupOffsets::encode`] gave.
+    /// Decodes the output of [`GroupOffsets::encode`].
     ///
     /// # Errors
-    /// When a name, an id or a number is none.
+    /// Fails if a name, id or offset is invalid.
     pub fn decode(bytes: &[u8]) -> Result<Vec<GroupOffsets>, WireError> {
         let malformed = |what: &str, found: &dyn std::fmt::Display| {
             WireError::Malformed(format!("{what}: {found}"))

@@ -1,4 +1,4 @@
-//! The coordinator itself: what surrounds a turn.
+//! The group coordinator's state and its step function.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,15 +23,14 @@ use crate::replica::{Ticket, TurnContext};
 /// Settings of a coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct GroupConfig {
-    /// A group without members is deleted, with its offsets, so long after its last member or commit, in
-    /// milliseconds.
+    /// An empty group and its offsets are deleted this long after its last member left or its last
+    /// commit.
     pub offsets_retention_ms: u64,
     /// Memory limit for the groups of all coordinators on this broker. It restricts only growth.
     pub state_bytes_max: usize,
-    /// Groups are written again once the log is longer than this and three times what they take, in
-    /// bytes.
+    /// Groups are rewritten once the log exceeds both this size and three times their own size.
     pub log_bytes_rewrite: u64,
-    /// How long the first members of a classic group wait for others, in milliseconds.
+    /// Time that the initial rebalance of a classic group waits for more members.
     pub first_rebalance_delay_ms: u64,
 }
 
@@ -46,47 +45,48 @@ impl Default for GroupConfig {
     }
 }
 
-/// Looks after the groups of one partition of the groups topic. See the module for what always holds.
+/// Manages the groups of one partition of the groups topic. The module documentation lists the
+/// invariants.
 #[derive(Debug)]
 pub struct Coordinator {
     pub(super) config: GroupConfig,
     pub(super) groups: Groups,
-    /// The classic groups among them, as long as they have members.
+    /// Membership state of the non-empty classic groups.
     pub(super) classic: ClassicGroups,
     pub(super) outbox: Outbox,
     pub(super) topology: Arc<Topology>,
-    /// Counts the topologies, see [`super::state::Group::divided`].
+    /// Incremented on each topology change, see [`super::state::Group::divided`].
     pub(super) topology_number: u64,
-    /// Groups by when to look after them.
+    /// Groups ordered by their next deadline.
     pub(super) timers: BTreeSet<(u64, GroupKey)>,
-    /// Signs of life count as given at this time at the earliest, by the monotonic clock: before, nobody
-    /// was there to hear them.
+    /// Monotonic time before which no session timeout starts, because the coordinator could not
+    /// receive heartbeats earlier.
     pub(super) heard_from_ms: u64,
     pub(super) rewrite: Option<Rewrite>,
-    /// What surrounds the present turn.
+    /// Context of the current step.
     pub(super) context: TurnContext,
     pub(super) memory: MemoryContext,
     /// Memory of the groups when they were read from the log or restored.
     pub(super) loaded_bytes: usize,
 }
 
-/// Groups on their way to the end of the log.
+/// Progress of rewriting all groups at the end of the log.
 #[derive(Debug)]
 pub(super) struct Rewrite {
-    /// Where it began: the log start to be.
+    /// First offset of the rewrite, which becomes the new log start.
     pub(super) start: Offset,
-    /// Bytes of the log before.
+    /// Size of the log before `start`.
     pub(super) log_bytes_before: u64,
-    /// The last group that was written again.
+    /// The last group rewritten so far.
     pub(super) last: Option<GroupKey>,
 }
 
 impl Coordinator {
-    /// Takes over the groups of a partition whose log was read to its end. All members get a whole session
-    /// timeout to return.
+    /// Takes over the groups of a fully replayed partition. All members get a full session timeout
+    /// to reconnect.
     ///
-    /// `topology` must be as new as the leadership of the partition: a topic that is not in it counts as deleted, and
-    /// its offsets go.
+    /// `topology` must be at least as recent as the partition's leadership: a topic missing from it
+    /// counts as deleted, and its offsets are removed.
     pub fn new(
         config: GroupConfig,
         replay: Replay,
@@ -113,7 +113,7 @@ impl Coordinator {
         coordinator
     }
 
-    /// Applies inputs in order and says what follows from them.
+    /// Applies the inputs in order and returns the resulting outputs.
     pub fn turn(
         &mut self,
         context: &TurnContext,
@@ -135,8 +135,8 @@ impl Coordinator {
         self.outbox.take()
     }
 
-    /// Gives up: an append has failed, or another broker leads the partition. Every request that waits is
-    /// refused; whether it had its effect shows in the log. Who leads the partition next reads the log anew.
+    /// Shuts down after a failed append or a loss of leadership. All pending requests are rejected,
+    /// though their records may be in the log. The next leader replays the log.
     pub fn abandon(self) -> Vec<Output> {
         let refuse = |ticket| Output::Answer(ticket, Err(Refusal::NotCoordinator));
         let waiting = self.classic.waiting().map(refuse);
@@ -145,7 +145,7 @@ impl Coordinator {
         outputs
     }
 
-    /// Everything below was written or read by this coordinator.
+    /// Returns the end of the log that this coordinator has replayed or written.
     pub fn log_end(&self) -> Offset {
         self.outbox.end()
     }
@@ -186,7 +186,7 @@ impl Coordinator {
         }
     }
 
-    /// Answers a request once everything is committed that is known of the group here.
+    /// Sends a response once all records written for the group are committed.
     pub(super) fn answer(
         &mut self,
         ticket: Ticket,
@@ -194,12 +194,12 @@ impl Coordinator {
         result: Result<Answer, Refusal>,
     ) {
         let known = self.groups.get(group);
-        // What was said of a group that is not there rests on whatever removed it.
+        // A response about a missing group depends on the record that removed it.
         let after = known.map_or(self.outbox.end(), |group| group.written);
         self.outbox.after(after, Output::Answer(ticket, result));
     }
 
-    /// Classic groups go on where they were.
+    /// Restores classic groups from their persisted generations.
     fn restore_classic(&mut self) {
         let now_ms = self.context.now.monotonic_ms;
         for (key, group) in self.groups.behind(None) {
@@ -210,7 +210,7 @@ impl Coordinator {
         }
     }
 
-    /// Does what is asked. Without an answer there will be one later.
+    /// Handles a request. Returns `None` if the response is deferred.
     fn request(
         &mut self,
         ticket: Ticket,
@@ -231,21 +231,22 @@ impl Coordinator {
         answer.map(Some)
     }
 
-    /// Writes a change and makes it.
+    /// Writes a change to the log and applies it.
     pub(super) fn write(&mut self, group: &GroupKey, change: Change) {
         let value = encode(group, &change);
         let end = self.outbox.write(value, self.context.now.wall_ms);
         self.groups.apply(group, change, end);
     }
 
-    /// The present epoch of a group. One that is not there begins with the end of the log. Each epoch takes a record at
-    /// least, so that this is behind every epoch that a group of this name has had.
+    /// Returns a group's current epoch. A new group starts at the log end offset. Every epoch takes
+    /// at least one record, so that is higher than any epoch of an earlier group with the same
+    /// name.
     pub(super) fn epoch(&self, group: &GroupKey) -> GroupEpoch {
         let known = self.groups.get(group).map(|group| group.epoch);
         known.unwrap_or_else(|| GroupEpoch(self.outbox.end().get()))
     }
 
-    /// Refuses to write while the disk is full.
+    /// Rejects writes while the disk is full.
     pub(super) fn check_storage(&self) -> Result<(), Refusal> {
         match self.context.storage_full {
             true => Err(Refusal::StorageFull),

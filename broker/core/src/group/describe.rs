@@ -1,4 +1,4 @@
-//! Groups for those who look at them, and their deletion.
+//! Listing, describing and deleting groups.
 
 use headwater_log::PartitionKey;
 
@@ -10,7 +10,6 @@ use super::key::GroupKey;
 use super::state::{CommittedOffset, Group};
 
 impl Group {
-    /// All committed offsets.
     pub(super) fn offsets(&self) -> impl Iterator<Item = (PartitionKey, &CommittedOffset)> {
         self.topics.iter().flat_map(|(topic, known)| {
             let offsets = known.offsets.iter();

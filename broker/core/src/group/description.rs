@@ -8,92 +8,81 @@ use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
 use super::state::{Client, CommittedOffset, GroupKind};
 use super::subscription::Subscription;
 
-/// What a group is doing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GroupState {
-    /// It has no members.
     Empty,
-    /// Partitions are on their way from one member to another.
+    /// Partitions are moving between members.
     Reconciling,
-    /// Every partition is where it is meant to be.
+    /// Every partition is held by its target owner.
     Stable,
-    /// Of a classic group: it waits for members to join.
+    /// Classic groups only: waiting for members to join.
     Preparing,
-    /// Of a classic group: it waits for its leader to divide the partitions.
+    /// Classic groups only: waiting for the leader's assignment.
     Completing,
 }
 
-/// A group in a list.
+/// A group's entry in a listing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GroupSummary {
-    /// The group.
     pub key: GroupKey,
-    /// Who divides the partitions.
     pub kind: GroupKind,
-    /// What it is doing.
     pub state: GroupState,
-    /// The number of its latest assignment.
+    /// Epoch of the latest assignment.
     pub epoch: GroupEpoch,
-    /// How partitions are divided.
     pub assignor: Assignor,
-    /// How many members it has.
     pub members: usize,
-    /// Since when it has had none, in milliseconds since 1970.
+    /// Unix time at which the group became empty.
     pub empty_since_ms: Option<i64>,
-    /// Of a classic group with members: what they agree on.
+    /// Set for a classic group with members.
     pub agreed: Option<Agreed>,
 }
 
-/// How the members of a classic group divide partitions.
+/// The protocol that the members of a classic group use.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Agreed {
-    /// What sort of members they are: `consumer`, `connect`.
+    /// For example `consumer` or `connect`.
     pub protocol_type: String,
-    /// What most of them like best, of what all know. Empty before the first generation.
+    /// The protocol that most members prefer among those that all support. Empty before the first
+    /// generation.
     pub protocol: String,
 }
 
-/// Everything about a group.
+/// A group with its members and offsets.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GroupDescription {
-    /// What a list has.
     pub summary: GroupSummary,
-    /// By id.
+    /// Sorted by id.
     pub members: Vec<MemberDescription>,
-    /// By topic id and partition, without sentinels.
+    /// Sorted by topic id and partition. Excludes sentinel offsets.
     pub offsets: Vec<(PartitionKey, CommittedOffset)>,
 }
 
-/// Everything about a member.
+/// A member with its subscription and assignment.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MemberDescription {
-    /// Its id.
     pub id: MemberId,
-    /// Its static name.
+    /// Set for static members.
     pub instance: Option<InstanceId>,
-    /// Who it is.
     pub client: Client,
-    /// What it wants to read.
     pub subscription: Subscription,
-    /// It is removed when it gave no sign of life for so long.
+    /// The member is removed after this long without a heartbeat.
     pub session_timeout_ms: u32,
-    /// It is removed when it does not give up a partition within so long.
+    /// The member is removed if it does not release a revoked partition within this time.
     pub rebalance_timeout_ms: u32,
-    /// The number of its assignment.
+    /// Epoch of the member's assignment.
     pub epoch: GroupEpoch,
-    /// What it reads.
     pub assigned: Vec<PartitionKey>,
-    /// What it was to give up and has not.
+    /// Revoked partitions that the member has not released yet.
     pub revoking: Vec<PartitionKey>,
-    /// Of a classic group: what leader and members have told each other, as it is.
+    /// Set for members of a classic group.
     pub classic: Option<ClassicTexts>,
 }
 
-/// What only the members of a classic group read.
+/// The opaque bytes that the members of a classic group exchange.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ClassicTexts {
-    /// What the member has said for the protocol.
+    /// The member's metadata for the selected protocol.
     pub metadata: Bytes,
-    /// What the leader has given it.
+    /// The assignment from the leader.
     pub assignment: Bytes,
 }

@@ -1,4 +1,4 @@
-//! The vocabulary of a coordinator: what it is told, and what follows.
+//! Inputs, outputs, requests and responses of the coordinator.
 
 use std::sync::Arc;
 
@@ -15,160 +15,151 @@ use super::subscription::Subscription;
 use super::topology::Topology;
 use crate::replica::Ticket;
 
-/// What a coordinator is told.
+/// An input to the coordinator.
 #[derive(Debug)]
 pub enum Input {
-    /// Somebody asks something of one group.
+    /// A request to one group.
     Request {
-        /// For the answer.
         ticket: Ticket,
-        /// The group.
         group: GroupKey,
-        /// What is asked.
         request: Request,
     },
-    /// Somebody asks for groups.
+    /// Lists groups. The response is [`Answer::Groups`].
     List {
-        /// For the answer, [`Answer::Groups`].
         ticket: Ticket,
         /// Only groups of this namespace.
         namespace: Option<String>,
-        /// Only groups behind this one, by key.
+        /// Only groups whose key sorts after this one.
         after: Option<GroupKey>,
-        /// At most so many.
         max: usize,
     },
-    /// Somebody does not wait any more for the answer to a request: the connection has gone.
+    /// A pending request was cancelled because its connection closed.
     GivenUp(Ticket),
-    /// Everything below the high watermark of the groups partition is committed.
+    /// The new high watermark of the groups partition.
     Committed(Offset),
-    /// Topics have come, gone or grown.
+    /// Topics were created, deleted or given more partitions.
     Topology(Arc<Topology>),
-    /// Time has passed.
+    /// Lets timers fire when there is no other input.
     Tick,
 }
 
-/// What can be asked of a group.
+/// A request to a group.
 #[derive(Clone, Debug)]
 pub enum Request {
-    /// Join the group, return to it, or change a subscription. Answered with [`Answer::Joined`].
+    /// Joins or rejoins the group, or changes the subscription. The response is [`Answer::Joined`].
     Join(Box<Join>),
-    /// A sign of life. What the assignment `caller.epoch` and those before it took away is given up.
-    /// Answered with [`Answer::Heartbeat`].
+    /// Renews the session and releases all partitions revoked up to `caller.epoch`. The response is
+    /// [`Answer::Heartbeat`].
     Heartbeat(Caller),
-    /// Leave the group; everything is given up. Answered with [`Answer::Done`].
+    /// Leaves the group and releases all partitions. The response is [`Answer::Done`].
     Leave(Caller),
-    /// Commit offsets. Answered with [`Answer::Partitions`], each judged alone.
+    /// Commits offsets, validating each separately. The response is [`Answer::Partitions`].
     Commit {
-        /// The member that reads the partitions. `None`: somebody from outside; the group must have no
-        /// members then, and is made if it is not there.
+        /// The member that owns the partitions. `None` for a commit from outside the group, which
+        /// must then be empty and is created if missing.
         by: Option<Caller>,
-        /// Where the group is.
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     },
-    /// Look where the group is. Answered with [`Answer::Offsets`].
+    /// Fetches committed offsets. The response is [`Answer::Offsets`].
     FetchOffsets {
-        /// In these partitions; `None`: in all that have an offset.
+        /// `None` selects all partitions that have an offset.
         partitions: Option<Vec<PartitionKey>>,
     },
-    /// Forget offsets. Answered with [`Answer::Partitions`], each judged alone.
+    /// Deletes offsets, validating each separately. The response is [`Answer::Partitions`].
     DeleteOffsets(Vec<PartitionKey>),
-    /// Something that a member of a classic group asks. Answered with [`Answer::Classic`], perhaps much later.
+    /// A request of the classic protocol. The response is [`Answer::Classic`] and may be long
+    /// delayed.
     Classic(classic::Request),
-    /// Look at the group. Answered with [`Answer::Group`].
+    /// The response is [`Answer::Group`].
     Describe,
-    /// Delete the group with its offsets. Answered with [`Answer::Done`].
+    /// Deletes the group and its offsets. The response is [`Answer::Done`].
     Delete,
 }
 
-/// See [`Request::Join`]. Who joins again with the same id keeps its partitions, and ends its earlier connection.
+/// See [`Request::Join`]. A member that rejoins with the same id keeps its partitions and fences
+/// its previous connection.
 #[derive(Clone, Debug)]
 pub struct Join {
-    /// Its id: the same each time that it returns, and nobody else's.
+    /// Unique to the member and stable across reconnects.
     pub member: MemberId,
-    /// The latest assignment that it has taken over; 0 of a new member.
+    /// Epoch of the latest assignment that the member has applied, or 0 for a new member.
     pub epoch: GroupEpoch,
-    /// Its static name. Another member that has it is replaced: its partitions go to this one at once.
+    /// Instance id of a static member. The member replaces the previous holder of the id and
+    /// inherits its partitions immediately.
     pub instance: Option<InstanceId>,
-    /// For those who look at the group.
+    /// Used only to describe the group.
     pub client: Client,
-    /// What it wants to read.
     pub subscription: Subscription,
-    /// How it wants partitions to be divided. What most members want counts.
+    /// The preferred assignor. The group uses the one that most members prefer.
     pub assignor: Assignor,
-    /// It is removed when it gave no sign of life for so long.
+    /// The member is removed after this long without a heartbeat.
     pub session_timeout_ms: u32,
-    /// It is removed when it does not give up a partition within so long.
+    /// The member is removed if it does not release a revoked partition within this time.
     pub rebalance_timeout_ms: u32,
 }
 
-/// A member that speaks.
+/// Identifies the member that sends a request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Caller {
-    /// Its id.
     pub member: MemberId,
-    /// Its static name.
+    /// Set for static members.
     pub instance: Option<InstanceId>,
-    /// What [`Answer::Joined`] said on this connection.
+    /// The join epoch that [`Answer::Joined`] returned on this connection.
     pub joined: GroupEpoch,
-    /// The latest assignment that it has taken over. Once it names one, it has given up all that this and earlier ones
-    /// took away.
+    /// Epoch of the latest assignment that the member has applied. Sending it releases all
+    /// partitions revoked up to that epoch.
     pub epoch: GroupEpoch,
 }
 
-/// What a member reads from now on.
+/// The partitions that a member consumes as of an epoch.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Assignment {
-    /// Its number.
     pub epoch: GroupEpoch,
     /// All partitions of the member, sorted.
     pub partitions: Vec<PartitionKey>,
 }
 
-/// What was asked for.
+/// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer {
-    /// The member is in the group.
     Joined {
-        /// Tells this connection from earlier ones, see [`Caller::joined`].
+        /// Distinguishes this connection from earlier ones, see [`Caller::joined`].
         joined: GroupEpoch,
-        /// What it reads.
         assignment: Assignment,
-        /// Of these partitions, those that it has had without a break since the epoch with which it came: it may go on
-        /// where it was. All others begin at the committed offset.
+        /// The assigned partitions that the member has owned continuously since the epoch it joined
+        /// with. It may keep its position in these, and starts all others at the committed offset.
         kept: Vec<PartitionKey>,
     },
-    /// The member is alive. A new assignment, if there is one behind the epoch that it named.
+    /// Carries the current assignment if it is newer than the epoch that the member sent.
     Heartbeat(Option<Assignment>),
-    /// It is done.
     Done,
-    /// One result for each partition of the request, in its order.
+    /// One result per partition, in request order.
     Partitions(Vec<Result<(), Refusal>>),
-    /// Where the group is: one for each partition of the request, in its order.
+    /// One entry per partition, in request order.
     Offsets(Vec<(PartitionKey, Progress)>),
-    /// The group.
     Group(Box<GroupDescription>),
-    /// Groups by key.
+    /// Sorted by key.
     Groups(Vec<GroupDescription>),
-    /// What a member of a classic group asked for.
+    /// The response to a classic request.
     Classic(classic::Answer),
 }
 
-/// How far a group is in a partition.
+/// A group's position in a partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Progress {
-    /// It goes on here.
+    /// Consumption resumes at this offset.
     Committed(CommittedOffset),
-    /// It has not begun. The reader's policy says where it does, by default at the log's end. The reader commits that
-    /// place before it reads: who takes over from it would else find another end, and skip what lies between.
+    /// No offset is committed. The consumer's reset policy picks the start, by default the log end.
+    /// The consumer commits that position before reading; otherwise its successor would find a
+    /// later log end and skip the records in between.
     Nowhere,
-    /// It has not begun, and the partition was added after it had begun to read the topic: it begins at the first
-    /// record.
+    /// No offset is committed, and the partition was added after the group first subscribed to the
+    /// topic. Consumption starts at the first record.
     Added,
 }
 
 impl Progress {
-    /// Where it goes on, if it has begun.
+    /// Returns the committed offset, unless there is none or it is a sentinel.
     pub fn committed(self) -> Option<CommittedOffset> {
         match self {
             Progress::Committed(committed) if committed.sentinel.is_none() => Some(committed),
@@ -190,27 +181,26 @@ impl Progress {
     }
 }
 
-/// What follows from a turn.
+/// An output of a coordinator step.
 #[derive(Debug)]
 pub enum Output {
-    /// Append this batch to the groups partition, at this offset or not at all. It has less than 16 MiB.
+    /// Appends this batch to the groups partition at exactly this offset, or not at all. The batch
+    /// is smaller than 16 MiB.
     Append {
-        /// Where the log has to end.
+        /// The expected log end offset.
         at: Offset,
-        /// What to append.
         batch: Batch,
     },
-    /// A request is answered.
+    /// The response to a request.
     Answer(Ticket, Result<Answer, Refusal>),
-    /// A member has a new assignment. Who holds its connection lets it know, by a heartbeat in its name.
+    /// A member has a new assignment. The holder of its connection fetches it with a heartbeat on
+    /// the member's behalf.
     Assigned {
-        /// The group.
         group: GroupKey,
-        /// The member.
         member: MemberId,
-        /// The assignment's number.
+        /// Epoch of the new assignment.
         epoch: GroupEpoch,
     },
-    /// Everything below is in later records again: move the log start here.
+    /// Advances the log start to this offset. All earlier state has been rewritten after it.
     MoveStart(Offset),
 }

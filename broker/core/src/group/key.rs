@@ -1,4 +1,4 @@
-//! What names a group and its members, and the numbers that tell one assignment from the next.
+//! Group keys, member ids and group epochs.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use crate::ids::PartitionIdx;
 use crate::limits::NAMESPACE_BYTES_MAX;
 use crate::names::is_namespace;
 
-/// Why a text names no group or member.
+/// An invalid group name or member id.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// The namespace is not a DNS label.
@@ -19,25 +19,18 @@ pub enum KeyError {
          and -, with a letter or digit at both ends"
     )]
     Namespace {
-        /// What stands there, cut to a few bytes more than allowed.
+        /// The given value, truncated to just over the allowed length.
         namespace: String,
     },
-    /// Nothing stands there.
     #[error("the {what} is empty; give any text of at most {max} bytes")]
     Empty {
-        /// What was to be named.
         what: &'static str,
-        /// The bound.
         max: usize,
     },
-    /// It is too long.
     #[error("the {what} takes {bytes} bytes, at most {max} are allowed; choose a shorter one")]
     TooLong {
-        /// What was to be named.
         what: &'static str,
-        /// Its length.
         bytes: usize,
-        /// The bound.
         max: usize,
     },
 }
@@ -50,12 +43,13 @@ fn check(what: &'static str, text: &str, max: usize) -> Result<(), KeyError> {
     }
 }
 
-/// A group: a namespace, and any text in it. Cheap to clone.
+/// A group's namespace and name. Cheap to clone.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct GroupKey(Arc<str>);
 
 impl GroupKey {
-    /// The group `name` of a namespace. The name may hold anything, slashes included, and may be empty as in Kafka.
+    /// Creates the key of group `name` in a namespace. The name may contain anything, including
+    /// slashes, and may be empty as in Kafka.
     pub fn new(namespace: &str, name: &str) -> Result<GroupKey, KeyError> {
         if !is_namespace(namespace) {
             let namespace = namespace.chars().take(NAMESPACE_BYTES_MAX + 1).collect();
@@ -67,7 +61,7 @@ impl GroupKey {
         Ok(GroupKey(format!("{namespace}/{name}").into()))
     }
 
-    /// Reads what [`GroupKey::as_str`] gave.
+    /// Parses the output of [`GroupKey::as_str`].
     pub fn parse(text: &str) -> Result<GroupKey, KeyError> {
         let (namespace, name) = text.split_once('/').unwrap_or_default();
         GroupKey::new(namespace, name)
@@ -83,7 +77,7 @@ impl GroupKey {
         self.split().0
     }
 
-    /// The part behind the first slash.
+    /// The part after the first slash.
     pub fn name(&self) -> &str {
         self.split().1
     }
@@ -92,8 +86,8 @@ impl GroupKey {
         self.0.split_once('/').expect("a key has a slash")
     }
 
-    /// The partition of the groups topic whose leader coordinates the group. Frozen: the group's
-    /// records are there.
+    /// Returns the partition of the groups topic whose leader coordinates the group. The mapping
+    /// must never change, because the group's records are stored there.
     pub fn partition(&self, partitions: u32) -> PartitionIdx {
         PartitionIdx(partition_for_key(self.0.as_bytes(), partitions))
     }
@@ -118,13 +112,12 @@ macro_rules! member_text {
         pub struct $name(Arc<str>);
 
         impl $name {
-            /// Any text that is neither empty nor too long.
+            /// Accepts any non-empty string within the length limit.
             pub fn new(text: &str) -> Result<$name, KeyError> {
                 check($what, text, MEMBER_ID_BYTES_MAX)?;
                 Ok($name(text.into()))
             }
 
-            /// The text.
             pub fn as_str(&self) -> &str {
                 &self.0
             }
@@ -145,17 +138,17 @@ macro_rules! member_text {
 }
 
 member_text! {
-    /// A member of a group: a text that no other member has ever had. Cheap to clone.
+    /// A member id, which is never reused for another member. Cheap to clone.
     MemberId, "member's id"
 }
 member_text! {
-    /// A static name, which outlives the process that uses it. Cheap to clone.
+    /// The id of a static member, which survives restarts of its process. Cheap to clone.
     InstanceId, "static name"
 }
 
-/// Counts the assignments of a group: each change of who reads what has the next number, and the
-/// assignment of a member has the number of its last change. A number never returns, not even if the group is
-/// deleted and made again.
+/// The version of a group's assignment, incremented on every change. A member's assignment carries
+/// the epoch of its last change. Epochs are never reused, even if the group is deleted and
+/// recreated.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct GroupEpoch(pub u64);
 

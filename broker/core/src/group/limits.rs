@@ -1,69 +1,72 @@
-//! Every bound of groups, with its reason.
+//! Limits and defaults of consumer groups, with their rationale.
 
 use std::ops::RangeInclusive;
 
-/// Bytes of a group's name. Kafka has no bound; names are written with every commit.
+/// Maximum length of a group name. Kafka has no limit, but here the name is written with every
+/// commit.
 pub const GROUP_NAME_BYTES_MAX: usize = 1_024;
-/// Bytes of a member's id or static name. Kafka's brokers make ids of a client's name (249 bytes at
-/// most, as it is used in practice) and a UUID.
+/// Maximum length of a member id or instance id. Kafka's brokers build ids from a client id (in
+/// practice at most 249 bytes) and a UUID.
 pub const MEMBER_ID_BYTES_MAX: usize = 512;
-/// Bytes of what a client calls itself and of its address: more is cut off.
+/// Client ids and addresses are truncated to this length.
 pub const CLIENT_BYTES_MAX: usize = 256;
-/// Bytes of the text that goes with an offset. Kafka's default of `offset.metadata.max.bytes`.
+/// Maximum length of an offset's metadata. Kafka's default of `offset.metadata.max.bytes`.
 pub const METADATA_BYTES_MAX: usize = 4_096;
 
-/// Topics that one member names. Who wants more uses a pattern.
+/// Maximum number of topics that a member can list. Larger subscriptions need a pattern.
 pub const SUBSCRIPTION_TOPICS_MAX: usize = 10_000;
-/// Bytes of a pattern.
+/// Maximum length of a subscription pattern.
 pub const PATTERN_BYTES_MAX: usize = 1_024;
-/// Bytes of a compiled pattern, which lives while topics are compared with it.
+/// Maximum size of a compiled pattern, which exists only while topics are matched against it.
 pub const PATTERN_COMPILED_BYTES_MAX: usize = 1 << 20;
 
-/// Members of one group. Each change may write a record for all of them.
+/// Maximum number of members per group. A single change may write a record for each of them.
 pub const MEMBERS_MAX: usize = 1_000;
 
-/// Protocols that a member of a classic group knows. Kafka's clients come with five.
+/// Maximum number of protocols per classic member. Kafka's clients ship with five.
 pub const CLASSIC_PROTOCOLS_MAX: usize = 32;
-/// Bytes of all protocols that one such member knows: more does not fit into one request of a Kafka client.
+/// Maximum total size of one classic member's protocols. More does not fit in one request of a
+/// Kafka client.
 pub const CLASSIC_MEMBER_BYTES_MAX: usize = 1 << 20;
-/// Bytes of what all members of a classic group say for one protocol, with who they are. It is written in one record with
-/// their assignments, and a batch of records has less than 16 MiB.
+/// Maximum total size of all classic members' profiles and metadata for one protocol. They share
+/// one record with the assignments, and a batch must stay below 16 MiB.
 pub const CLASSIC_METADATA_BYTES_MAX: usize = 6 << 20;
-/// Bytes of all assignments of a classic group.
+/// Maximum total size of a classic group's assignments.
 pub const CLASSIC_ASSIGNMENTS_BYTES_MAX: usize = 6 << 20;
-/// How long a classic group waits for further members after the first ones, in milliseconds: without it each of them would
-/// begin a generation. Kafka's default.
+/// Time that a new classic group waits for more members, so that each arrival does not start a
+/// generation. Kafka's default.
 pub const FIRST_REBALANCE_DELAY_MS_DEFAULT: u64 = 3_000;
 
-/// Allowed session timeouts in milliseconds: a second, so that a heartbeat may get lost, to Kafka's
-/// half an hour.
+/// Allowed session timeouts: from one second, which tolerates a lost heartbeat, to Kafka's 30
+/// minutes.
 pub const SESSION_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=1_800_000;
-/// How long a partition stays unread after its reader died. Kafka waits 45 s, since its clients
-/// take a rebalance hard; here only the partitions of that member move.
+/// Default time that a partition stays unconsumed after its consumer dies. Kafka waits 45 s because
+/// its rebalances are expensive; here only that member's partitions move.
 pub const SESSION_TIMEOUT_MS_DEFAULT: u32 = 10_000;
-/// Allowed rebalance timeouts in milliseconds: how long records may take that were read when their
-/// partition is taken away.
+/// Allowed rebalance timeouts. The timeout bounds the processing of records already read from a
+/// revoked partition.
 pub const REBALANCE_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=3_600_000;
-/// The rebalance timeout of who gives none.
+/// Used when a member specifies no rebalance timeout.
 pub const REBALANCE_TIMEOUT_MS_DEFAULT: u32 = 60_000;
-/// A coordinator that had no turn for so long stood still itself, in milliseconds: heartbeats may wait
-/// outside, and all sessions begin anew. Its driver gives it a turn every second or more often.
+/// A gap this long between steps means that the coordinator itself stalled. Heartbeats may be
+/// queued, so all sessions restart. The driver steps it at least once a second.
 pub const STANDSTILL_MS: u64 = 3_000;
-/// How often a timer looks at what the wall clock decides, in milliseconds: that clock may jump.
+/// Bounds on the interval at which wall-clock expiry is rechecked, since that clock may jump.
 pub const EXPIRY_CHECK_MS: RangeInclusive<u64> = 1_000..=3_600_000;
 
-/// How long the offsets of a group without members are kept. Kafka's default.
+/// Retention of an empty group's offsets. Kafka's default.
 pub const OFFSETS_RETENTION_MS_DEFAULT: u64 = 7 * 24 * 60 * 60 * 1_000;
 /// Memory limit of groups in tests and simulations: about 10,000 groups of one member and a few partitions. A broker
 /// derives its own from its memory limit.
 pub const STATE_BYTES_MAX_DEFAULT: usize = 32 << 20;
 
-/// A batch of records ends with the one that takes it past so many bytes.
+/// A batch is closed by the record that takes it past this size.
 pub const BATCH_BYTES: usize = 1 << 20;
-/// Offsets in one record: with the longest metadata it stays within 4 MiB.
+/// Maximum number of offsets per record, which keeps a record within 4 MiB even with the longest
+/// metadata.
 pub const OFFSETS_PER_RECORD_MAX: usize = 1_000;
-/// Groups are written again once the log is longer than this and three times what the groups take.
-/// Replaying so much takes about 50 ms.
+/// Groups are rewritten once the log exceeds both this size and three times their own size.
+/// Replaying this much takes about 50 ms.
 pub const LOG_BYTES_REWRITE_DEFAULT: u64 = 4 << 20;
-/// Groups are written again in at most so many turns, so that none takes long.
+/// A rewrite is spread over at most this many steps, to keep each step short.
 pub const REWRITE_TURNS_MAX: u64 = 16;

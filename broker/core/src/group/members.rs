@@ -1,4 +1,4 @@
-//! Members: joining, signs of life, leaving.
+//! Membership: join, heartbeat and leave.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,8 @@ impl Coordinator {
             return Err(Refusal::OtherKind { group: key.clone() });
         }
         self.check_member(key, &join)?;
-        // First, so that topics that have come up are new to the group and not to this member.
+        // Refresh first, so that newly created topics count as new to the group, not just to this
+        // member.
         self.refresh(key);
         let kind = self.groups.get(key).map(|group| group.kind);
         if kind != Some(GroupKind::Consumer) {
@@ -51,11 +52,11 @@ impl Coordinator {
         );
         let group = self.groups.get_mut(key);
         let present = group.and_then(|group| group.members.get_mut(&member));
-        present.expect("it has just joined").heard_ms = self.context.now.monotonic_ms;
+        present.expect("the member has just joined").heard_ms = self.context.now.monotonic_ms;
         self.divide(key);
 
-        let group = self.groups.get(key).expect("it has a member");
-        let kept = &group.members.get(&member).expect("it has just joined").kept;
+        let group = self.groups.get(key).expect("the group has a member");
+        let kept = &group.members.get(&member).expect("the member has just joined").kept;
         let unbroken = |hold: &Hold| hold.revoked.is_none() && hold.since <= came_with;
         let holds = kept.holds.iter().filter(|(_, hold)| unbroken(hold));
         Ok(Answer::Joined {
@@ -71,7 +72,7 @@ impl Coordinator {
         self.release(key, &caller.member, caller.epoch);
         let group = self.groups.get(key);
         let member = group.and_then(|group| group.members.get(&caller.member));
-        let kept = &member.expect("it was heard").kept;
+        let kept = &member.expect("the caller was validated").kept;
         Ok(Answer::Heartbeat(
             (kept.epoch != caller.epoch).then(|| assignment(kept)),
         ))
@@ -85,7 +86,7 @@ impl Coordinator {
         Ok(Answer::Done)
     }
 
-    /// Takes a sign of life, if the caller is who it says.
+    /// Validates the caller and renews its session.
     pub(super) fn hear(&mut self, key: &GroupKey, caller: &Caller) -> Result<(), Refusal> {
         let now_ms = self.context.now.monotonic_ms;
         let group = self.groups.get_mut(key);
@@ -119,8 +120,8 @@ impl Coordinator {
         Ok(())
     }
 
-    /// Refuses who would make the group or its coordinator hold more than they may. Who returns may, and who
-    /// takes over a static name.
+    /// Rejects a join that would exceed the member limit or the coordinator's memory limit.
+    /// Rejoining members and static replacements do not count as new.
     fn check_member(&self, key: &GroupKey, join: &Join) -> Result<(), Refusal> {
         let Some(group) = self.groups.get(key) else {
             return self.check_new_group();
@@ -141,7 +142,7 @@ impl Coordinator {
         }
     }
 
-    /// Notes how many partitions those topics have that the group has had nothing to do with so far.
+    /// Records the current partition count of each subscribed topic that is new to the group.
     fn know_topics(&mut self, key: &GroupKey, subscription: &Subscription) {
         let known = self.groups.get(key).map(|group| &group.topics);
         let names = subscription.matching(&self.topology);
@@ -154,8 +155,9 @@ impl Coordinator {
         }
     }
 
-    /// What the member has already, or takes over from the one with its static name. That one goes: what
-    /// it was to give up counts as given up, as with any member that is gone.
+    /// Returns the static member that this join replaces, if any, and the partitions that the
+    /// member keeps or inherits. The replaced member's revoked partitions count as released, as for
+    /// any removed member.
     fn inheritance(
         &self,
         key: &GroupKey,
@@ -186,7 +188,7 @@ impl Coordinator {
     }
 }
 
-/// What is written of a member that has just joined.
+/// Builds the persistent state of a member that has just joined.
 fn membership(join: Join, joined: GroupEpoch, holds: BTreeMap<PartitionKey, Hold>) -> Membership {
     Membership {
         instance: join.instance,
@@ -201,7 +203,7 @@ fn membership(join: Join, joined: GroupEpoch, holds: BTreeMap<PartitionKey, Hold
     }
 }
 
-/// What a member is meant to read.
+/// Returns a member's current assignment.
 fn assignment(kept: &Membership) -> Assignment {
     Assignment {
         epoch: kept.epoch,

@@ -1,40 +1,40 @@
-//! Groups: consumers that share the partitions of their topics, and their committed offsets.
+//! Consumer groups: membership, partition assignment and committed offsets.
 //!
-//! A [`Coordinator`] looks after all groups whose records are in one partition of the groups topic. It
-//! changes only inside [`Coordinator::turn`], a function of its state, the time and its inputs, and
-//! everything that must survive it changes only by a record that it writes: its successor reads the
-//! records ([`Replay`]) and goes on. What it knows may run ahead of the high watermark. What it says may
-//! not: an answer waits until every record of the group that it rests on is committed.
+//! A [`Coordinator`] manages all groups stored in one partition of the groups topic. Its state
+//! changes only in [`Coordinator::turn`], a function of the state, the time and the inputs. Durable
+//! state changes only by writing a record, so the next coordinator can [`Replay`] the log and
+//! continue. The in-memory state may be ahead of the high watermark, but responses may not: a
+//! response is held until all records of the group that it depends on are committed.
 //!
-//! How a partition gets from one member to another:
+//! A partition moves from one member to another in three steps:
 //!
-//! 1. The [assignor](Assignor) decides who is meant to read it. This happens when members come and go and
-//!    when topics change.
-//! 2. The present reader's next assignment leaves it out. It finishes what it has read, commits, and
-//!    confirms that assignment by a heartbeat with its number.
-//! 3. Only then does the partition appear in the next reader's assignment. All others read on.
+//! 1. The [assignor](Assignor) picks a new target owner, when members or topics change.
+//! 2. The current owner's next assignment omits it. The owner finishes, commits and acknowledges.
+//! 3. Only then is it added to the new owner's assignment. Other partitions are not interrupted.
 //!
-//! Groups of Kafka's clients divide their partitions themselves, see [`classic`]. Offsets, records and all that follows
-//! here are the same.
+//! An acknowledgement is a heartbeat that carries the assignment's epoch. Kafka clients assign
+//! partitions on the client side, see [`classic`]. Offsets, records and everything below apply to
+//! both kinds of group.
 //!
 //! ```text
-//!   log start                     rewrite began          high watermark         log end
-//!       |  older values of groups       |  every group again,    |  known here, said   |
-//!       |  and what was changed later   |  among other records   |  to nobody yet      |
+//!   log start                     rewrite start          high watermark         log end
+//!       |  older group records and      |  all groups rewritten, |  applied, but not   |
+//!       |  later changes                |  among other records   |  visible to clients |
 //! ```
 //!
-//! Nothing compacts the log. When it has grown long, every group is written again, and the log start moves
-//! to where that began. Records hold whole values, so it does not matter from which of these starts they
-//! are read. `docs/format/groups.md` describes them.
+//! The log is not compacted. When it grows too long, every group is rewritten and the log start
+//! advances to the start of the rewrite. Records hold complete values, so replay may begin at any
+//! such start. `docs/format/groups.md` describes the records.
 //!
-//! Who drives a coordinator
+//! The driver of a coordinator must:
 //!
-//! - reads all batches from the log start to the log end into a [`Replay`], makes a [`Coordinator`] of it, and
-//!   says how far the log is committed ([`Input::Committed`]), then and each time that it changes;
-//! - gives it a turn at least once a second, with an [`Input::Tick`] if there is nothing else;
-//! - appends each [`Output::Append`] at its offset, in order; when one fails it appends nothing more, passes on what
-//!   [`Coordinator::abandon`] says, and begins with a new replay if the broker still leads the partition;
-//! - passes on no answer once another broker may lead the partition.
+//! - read the whole log into a [`Replay`] and build the [`Coordinator`] from it;
+//! - report the high watermark ([`Input::Committed`]) at the start and whenever it changes;
+//! - step the coordinator at least once a second, with an [`Input::Tick`] if idle;
+//! - append each [`Output::Append`] at its offset, in order;
+//! - if an append fails, stop appending and deliver the outputs of [`Coordinator::abandon`];
+//! - after such a failure, start a new replay if the broker still leads the partition;
+//! - deliver no response once another broker may lead the partition.
 
 mod assignor;
 mod backup;

@@ -12,13 +12,13 @@ use super::limits::METADATA_BYTES_MAX;
 use super::state::{Change, CommittedOffset, Group, GroupKind};
 use crate::ids::{PartitionIdx, TopicId};
 
-/// Who commits.
+/// The origin of an offset commit.
 pub(super) enum Committer<'c> {
-    /// A member that the coordinator has given partitions.
+    /// A member whose partitions the coordinator assigns.
     Consumer(&'c Caller),
-    /// A member of a classic group, where only the leader knows who reads what.
+    /// A member of a classic group, in which only the leader knows the assignment.
     Classic,
-    /// Nobody of the group.
+    /// A client that is not a member.
     Outsider,
 }
 
@@ -62,7 +62,7 @@ impl Coordinator {
         Ok(Answer::Partitions(results))
     }
 
-    /// Writes offsets, each judged alone.
+    /// Validates each offset separately and writes the valid ones.
     pub(super) fn store_offsets(
         &mut self,
         key: &GroupKey,
@@ -99,7 +99,7 @@ impl Coordinator {
             self.check_new_group()?;
         }
         if matches!(by, Committer::Outsider) && !topics.is_empty() {
-            // The group's time to live begins anew.
+            // Restart the group's retention period.
             let now_ms = self.context.now.wall_ms;
             let kind = group.map_or(GroupKind::Consumer, |group| group.kind);
             self.write(key, Change::group(kind, self.epoch(key), Some(now_ms)));
@@ -114,7 +114,8 @@ impl Coordinator {
         Ok(results)
     }
 
-    /// How many partitions a topic had when the group first had to do with it: which may be now.
+    /// Returns the topic's partition count when the group first used it, or the current count if
+    /// the topic is new to the group.
     fn partitions_at_first(&self, key: &GroupKey, topic: TopicId) -> u32 {
         let known = self
             .groups
@@ -143,7 +144,7 @@ impl Coordinator {
         }
     }
 
-    /// Whether a member has read the partition without a break since the assignment that it names.
+    /// Checks that the member has owned the partition continuously since the epoch it sent.
     fn check_reader(
         &self,
         key: &GroupKey,
@@ -239,9 +240,9 @@ impl Coordinator {
                 .groups
                 .get(key)
                 .and_then(|group| group.topics.get(&topic));
-            let known = known.expect("it has offsets");
+            let known = known.expect("the topic has offsets");
             if known.offsets.len() == deleted.len() {
-                // Nothing is left: the group is as new to the topic.
+                // No offsets remain, so the topic counts as new to the group again.
                 self.write(key, Change::TopicForgotten(topic));
                 continue;
             }
@@ -257,7 +258,7 @@ impl Coordinator {
         Ok(Answer::Partitions(results))
     }
 
-    /// Refuses to change from outside what members rely on.
+    /// Rejects changes from outside the group while it has members.
     pub(super) fn check_empty(&self, key: &GroupKey) -> Result<(), Refusal> {
         let members = self.groups.get(key).map_or(0, |group| group.members.len());
         match members + self.classic.members(key) {

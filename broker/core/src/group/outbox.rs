@@ -1,5 +1,5 @@
-//! The way out: records at once, and everything else as soon as the records that it rests on are
-//! committed.
+//! Buffers a coordinator's outputs. Appends are released immediately, and all others once the
+//! records they depend on are committed.
 
 use std::collections::BTreeMap;
 
@@ -9,19 +9,20 @@ use headwater_record::{BatchBuilder, Compression, Offset, Record};
 use super::effect::{Output, Refusal};
 use super::limits::BATCH_BYTES;
 
-/// What a coordinator has to say. `committed <= end`, once the driver has said how far the log is committed.
+/// A coordinator's pending outputs. `committed <= end` once the driver has reported the high
+/// watermark.
 #[derive(Debug)]
 pub(super) struct Outbox {
-    /// Where the next record goes.
+    /// Offset of the next record.
     end: Offset,
-    /// Everything below is committed.
+    /// The high watermark.
     committed: Offset,
-    /// Records that are on their way into a batch, the first of them at `batch_start`.
+    /// The open batch, which starts at `batch_start`.
     batch: BatchBuilder,
     batch_start: Offset,
-    /// Bytes of all batches from the log start on.
+    /// Total size of all batches since the log start.
     log_bytes: u64,
-    /// Outputs by the offset that has to be committed before.
+    /// Held outputs, keyed by the high watermark that releases them.
     held: BTreeMap<Offset, Vec<Output>>,
     ready: Vec<Output>,
 }
@@ -39,7 +40,7 @@ impl Outbox {
         }
     }
 
-    /// Writes a record; where it ends.
+    /// Appends a record and returns the offset after it.
     pub(super) fn write(&mut self, value: Vec<u8>, wall_ms: i64) -> Offset {
         let record = Record {
             value: Some(value.into()),
@@ -47,7 +48,7 @@ impl Outbox {
             ..Record::default()
         };
         let pushed = self.batch.push(&record);
-        pushed.expect("a batch ends long before the bounds of its format");
+        pushed.expect("a batch is closed long before the format's limits");
         self.end = self.end.plus(1);
         if self.batch.size_bytes() >= BATCH_BYTES {
             self.end_batch();
@@ -55,7 +56,7 @@ impl Outbox {
         self.end
     }
 
-    /// Lets the next record begin a batch; where that will be.
+    /// Closes the open batch and returns the offset at which the next one starts.
     pub(super) fn end_batch(&mut self) -> Offset {
         if !self.batch.is_empty() {
             let batch = std::mem::replace(&mut self.batch, BatchBuilder::new(Compression::None));
@@ -69,7 +70,7 @@ impl Outbox {
         self.end
     }
 
-    /// Gives `output` out as soon as everything below `offset` is committed.
+    /// Releases `output` once the high watermark reaches `offset`.
     pub(super) fn after(&mut self, offset: Offset, output: Output) {
         if offset <= self.committed || planted::instead(Bug::GroupAnswerUncommitted, false, true) {
             self.ready.push(output);
@@ -78,7 +79,7 @@ impl Outbox {
         }
     }
 
-    /// Everything below the high watermark is committed.
+    /// Advances the high watermark and releases the outputs that waited for it.
     pub(super) fn committed(&mut self, high_watermark: Offset) {
         self.committed = self.committed.max(high_watermark);
         while let Some(held) = self.held.first_entry()
@@ -88,28 +89,28 @@ impl Outbox {
         }
     }
 
-    /// Where the next record goes.
+    /// Returns the offset of the next record.
     pub(super) fn end(&self) -> Offset {
         self.end
     }
 
-    /// Bytes of the log that a restart would replay, without the batch at hand.
+    /// Returns the number of bytes that a restart would replay, excluding the open batch.
     pub(super) fn log_bytes(&self) -> u64 {
         self.log_bytes
     }
 
-    /// The log begins later now.
+    /// Accounts for `bytes` removed from the start of the log.
     pub(super) fn forget_bytes(&mut self, bytes: u64) {
         self.log_bytes -= bytes;
     }
 
-    /// What may go out now.
+    /// Takes the outputs that are ready.
     pub(super) fn take(&mut self) -> Vec<Output> {
         self.end_batch();
         std::mem::take(&mut self.ready)
     }
 
-    /// Nothing of the rest will be committed by this coordinator: every request that waits is refused.
+    /// Rejects all held responses, because this coordinator will commit nothing more.
     pub(super) fn abandon(self) -> Vec<Output> {
         let held = self.held.into_values().flatten();
         held.filter_map(|output| match output {

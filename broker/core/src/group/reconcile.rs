@@ -1,4 +1,4 @@
-//! From who is meant to read a partition to who reads it, one step after the other.
+//! Reconciles the members' current partitions with the target assignment, step by step.
 
 use std::collections::BTreeMap;
 
@@ -14,21 +14,21 @@ use super::topology::Topology;
 use crate::names::TopicName;
 
 impl Group {
-    /// The topics that exist and that its members subscribe to, by name, with those who do: numbers in the
-    /// order of `members`.
+    /// Returns the subscribers of each existing topic, as indexes into `members`.
     pub(super) fn subscribed<'t>(
         &'t self,
         members: &[&MemberId],
         topology: &'t Topology,
     ) -> BTreeMap<&'t TopicName, Vec<usize>> {
         let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        // Members mostly subscribe to the same, and a pattern is compared with every topic.
+        // Cache the matches: most members share a subscription, and a pattern is tested against
+        // every topic.
         let mut known = BTreeMap::new();
         for (number, id) in members.iter().enumerate() {
             let member = self
                 .members
                 .get(*id)
-                .expect("members are named by the group");
+                .expect("the ids come from this group");
             let subscription = &member.kept.subscription;
             let matching = known
                 .entry(subscription)
@@ -40,7 +40,8 @@ impl Group {
         topics
     }
 
-    /// Its members: static ones by their name, which they keep, and all others by their id.
+    /// Returns the members sorted by instance id if static (it survives restarts), and otherwise by
+    /// member id.
     fn in_order(&self) -> Vec<&MemberId> {
         let mut members: Vec<_> = self.members.iter().collect();
         members.sort_by_key(|(id, member)| {
@@ -53,7 +54,7 @@ impl Group {
         members.into_iter().map(|(id, _)| id).collect()
     }
 
-    /// What most members want; of several the first.
+    /// Returns the assignor that most members prefer. Ties go to the first variant.
     pub(super) fn assignor(&self) -> Assignor {
         let mut wanted: BTreeMap<_, usize> = BTreeMap::new();
         for member in self.members.values() {
@@ -63,7 +64,7 @@ impl Group {
         most.map_or(Assignor::default(), |(assignor, _)| assignor)
     }
 
-    /// Who is meant to read each partition so far.
+    /// Returns the current target owner of each partition.
     fn division(&self, members: &[&MemberId]) -> Division {
         let numbers: BTreeMap<_, _> = members.iter().copied().zip(0..).collect();
         let mut division = Division::new();
@@ -83,7 +84,7 @@ impl Group {
 }
 
 impl Coordinator {
-    /// Brings a group up to date with the topics, if they have changed since its partitions were divided.
+    /// Rebalances a group if the topology has changed since its last assignment.
     pub(super) fn refresh(&mut self, key: &GroupKey) {
         let Some(group) = self.groups.get(key) else {
             return;
@@ -101,17 +102,17 @@ impl Coordinator {
         self.divide(key);
     }
 
-    /// Decides anew who is meant to read what, and takes the first step there.
+    /// Recomputes the target assignment and starts reconciling towards it.
     pub(super) fn divide(&mut self, key: &GroupKey) {
         let group = self
             .groups
             .get(key)
-            .expect("only groups that are there are divided");
+            .expect("only existing groups are rebalanced");
         if !group.members.is_empty() {
             self.divide_among_members(key);
         } else if group.empty_since_ms.is_none() && self.classic.members(key) == 0 {
-            // It stays for its time, even if it has committed nothing: it knows which partitions begin at their first
-            // record.
+            // Retain the group even without commits: it records which partitions start at their
+            // first record.
             let now_ms = self.context.now.wall_ms;
             self.write(key, Change::group(group.kind, group.epoch, Some(now_ms)));
         }
@@ -139,7 +140,7 @@ impl Coordinator {
         let owners = division.into_iter();
         let owners = owners.filter_map(|(partition, number)| Some((partition, member(number)?)));
         let owners: BTreeMap<_, _> = owners.collect();
-        // Somebody subscribed to them before they were there.
+        // These topics were subscribed to before they existed.
         let new = topics.iter().map(|shared| shared.topic);
         let new = new.filter(|topic| !group.topics.contains_key(topic));
         for topic in new.collect::<Vec<_>>() {
@@ -148,12 +149,13 @@ impl Coordinator {
         self.reconcile(key, owners);
     }
 
-    /// Takes from members what others are meant to read, and gives them what nobody has.
+    /// Revokes partitions that have another target owner, and grants those that have no current
+    /// owner.
     fn reconcile(&mut self, key: &GroupKey, mut owners: BTreeMap<PartitionKey, MemberId>) {
         let group = self
             .groups
             .get_mut(key)
-            .expect("the group is being divided");
+            .expect("the group is being rebalanced");
         let epoch = group.epoch.next();
         let mut changes: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let mut next_owners = BTreeMap::new();
@@ -187,11 +189,11 @@ impl Coordinator {
         self.assign(key, epoch, changes);
     }
 
-    /// Takes the word of a member that it has given up what its assignments up to `epoch` took away, and
-    /// gives that to its next readers.
+    /// Releases the member's partitions that were revoked up to `epoch`, and grants them to their
+    /// next owners.
     pub(super) fn release(&mut self, key: &GroupKey, id: &MemberId, epoch: GroupEpoch) {
-        let group = self.groups.get_mut(key).expect("it has a member");
-        let member = group.members.get_mut(id).expect("it has just spoken");
+        let group = self.groups.get_mut(key).expect("the group has a member");
+        let member = group.members.get_mut(id).expect("the caller was validated");
         if member.revoking_ms.is_none() || self.context.storage_full {
             return;
         }
@@ -211,7 +213,7 @@ impl Coordinator {
         for partition in &released {
             kept.holds.remove(partition);
         }
-        // What is left has a whole timeout again: the member gets on.
+        // The member is making progress, so restart the timeout for its remaining revocations.
         member.revoking_ms = None;
         let next = group.epoch.next();
         let mut changes: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -228,7 +230,7 @@ impl Coordinator {
         self.assign(key, next, changes);
     }
 
-    /// Gives members new assignments.
+    /// Writes the members' new assignments and notifies them once committed.
     fn assign(
         &mut self,
         key: &GroupKey,
@@ -237,7 +239,7 @@ impl Coordinator {
     ) {
         let mut assigned = Vec::new();
         for (id, holds) in changes {
-            let group = self.groups.get(key).expect("it has members");
+            let group = self.groups.get(key).expect("the group has members");
             let member = group
                 .members
                 .get(&id)
@@ -260,7 +262,7 @@ impl Coordinator {
         }
     }
 
-    /// Notes since when a member has had something to give up.
+    /// Starts or clears the member's revocation timer.
     fn time_revoking(&mut self, key: &GroupKey, id: &MemberId) {
         let now_ms = self.context.now.monotonic_ms;
         let group = self.groups.get_mut(key);
@@ -271,7 +273,7 @@ impl Coordinator {
     }
 }
 
-/// A partition that nobody had.
+/// Returns the ownership of a newly granted partition.
 fn given(since: GroupEpoch) -> Hold {
     Hold {
         since,

@@ -1,7 +1,7 @@
-//! The persisted form of changes: protobuf messages of their own, never the wire contract's. Tags and
-//! numbers are frozen; `docs/format/groups.md` describes them.
+//! The persisted form of changes. These protobuf messages are separate from the public API's. Tags
+//! and numbers are frozen; `docs/format/groups.md` describes them.
 //!
-//! Reading never trusts: names, ids and numbers are checked again.
+//! Decoding revalidates all names, ids and numbers.
 
 use std::collections::BTreeMap;
 
@@ -19,10 +19,10 @@ use crate::names::TopicName;
 use crate::pb::group as pb;
 use crate::pb::group::record::Body;
 
-/// The version of all records that this program writes, and the highest that it can read.
+/// The record version that this build writes, and the highest it can read.
 const VERSION: u32 = 1;
 
-/// The value of the record that says so.
+/// Encodes a change as a record value.
 pub(super) fn encode(group: &GroupKey, change: &Change) -> Vec<u8> {
     let body = match change {
         Change::Group {
@@ -122,7 +122,7 @@ fn offset_message(
     }
 }
 
-/// What a record's value says.
+/// Decodes a record value.
 pub(super) fn decode(value: &[u8]) -> Result<(GroupKey, Change), WireError> {
     let envelope = pb::Record::decode(value)?;
     if envelope.version > VERSION {
@@ -231,7 +231,7 @@ pub(super) fn read_topics(names: &[String]) -> Result<Vec<TopicName>, WireError>
     names.iter().map(name).collect()
 }
 
-/// Epochs rise by one, so that one near the end of its type is not ours.
+/// Validates an epoch. Epochs grow by one, so a value above `i64::MAX` cannot be genuine.
 pub(super) fn epoch(number: u64) -> Result<GroupEpoch, WireError> {
     match i64::try_from(number) {
         Ok(_) => Ok(GroupEpoch(number)),

@@ -1,4 +1,4 @@
-//! Reading the groups out of the log.
+//! Rebuilds the groups from the log.
 
 use headwater_record::{Batch, Offset, RecordError};
 
@@ -6,39 +6,36 @@ use super::record::decode;
 use super::state::Groups;
 use crate::metadata::WireError;
 
-/// Bytes that a decompressed batch may have. Ours are not compressed and have a quarter of it at most.
+/// Maximum size of a decompressed batch. The coordinator's own batches are uncompressed and at most
+/// a quarter of this.
 const DECODED_BYTES_MAX: usize = 64 << 20;
 
-/// Why the groups cannot be read. The coordinator must not go on with less than there was.
+/// A failure to replay the log. The coordinator must not start with partial state.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReplayError {
     /// Batches are missing.
     #[error("records {expected} to {found} of the groups partition are missing")]
     Gap {
-        /// The next offset.
         expected: Offset,
-        /// Where the next batch begins.
+        /// Base offset of the next batch.
         found: Offset,
     },
     /// A batch cannot be read.
     #[error("the batch at offset {at} of the groups partition cannot be read: {error}")]
     Batch {
-        /// Where it begins.
+        /// Base offset of the batch.
         at: Offset,
-        /// What is wrong with it.
         error: RecordError,
     },
-    /// A record makes no sense.
+    /// A record cannot be decoded.
     #[error("record {at} of the groups partition cannot be read: {error}")]
     Record {
-        /// Its offset.
         at: Offset,
-        /// What is wrong with it.
         error: WireError,
     },
 }
 
-/// The groups as far as the log was read.
+/// The group state built from the batches replayed so far.
 #[derive(Debug)]
 pub struct Replay {
     pub(super) groups: Groups,
@@ -47,7 +44,7 @@ pub struct Replay {
 }
 
 impl Replay {
-    /// Before the first batch.
+    /// Starts an empty replay at `log_start`.
     pub fn new(log_start: Offset) -> Replay {
         Replay {
             groups: Groups::default(),
@@ -56,8 +53,8 @@ impl Replay {
         }
     }
 
-    /// Reads the next batch. All batches from the log start to the log end are needed, those above the
-    /// high watermark too. The first may begin before the log start.
+    /// Applies the next batch. All batches from the log start to the log end are required,
+    /// including those above the high watermark. The first may start before the log start.
     pub fn apply(&mut self, batch: &Batch) -> Result<(), ReplayError> {
         let header = batch.header();
         let at = header.base_offset;
@@ -84,7 +81,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Where the next batch begins.
+    /// Returns the offset at which the next batch must start.
     pub fn end(&self) -> Offset {
         self.end
     }

@@ -1,9 +1,10 @@
-//! Keeping the log short: every group is written again from time to time, and what lies before can go.
+//! Bounds the log: all groups are rewritten periodically, so that earlier records can be deleted.
 //!
-//! With `G` for what the groups take ([`Groups::bytes`](super::state::Groups::bytes); written they take less), this
-//! begins when the log is longer than `log_bytes_rewrite + 3 G`. Until it ends at most `G` is written for it, and no more
-//! than that for other reasons but for a turn. So the log never takes more than `log_bytes_rewrite + 5 G` and what one
-//! turn writes. A rewrite that a restart cuts short begins anew, and what it has written stays until then.
+//! Let `G` be the groups' memory use ([`Groups::bytes`](super::state::Groups::bytes); the encoded
+//! form is smaller). A rewrite starts when the log exceeds `log_bytes_rewrite + 3 G`. It writes at
+//! most `G`, and meanwhile other writes add at most as much, plus one step's worth. So the log
+//! never exceeds `log_bytes_rewrite + 5 G` plus the writes of one step. A rewrite interrupted by a
+//! restart starts over, and its records remain until then.
 
 use headwater_log::planted::{self, Bug};
 
@@ -14,7 +15,7 @@ use super::record::encode;
 use super::state::Change;
 
 impl Coordinator {
-    /// Writes some groups again, if the log is long. `log_bytes` is how long it was before this turn.
+    /// Rewrites some groups if the log is too long. `log_bytes` is the log size before this step.
     pub(super) fn rewrite(&mut self, log_bytes: u64) {
         if self.context.storage_full {
             return;
@@ -57,7 +58,7 @@ impl Coordinator {
         self.outbox.after(end, Output::MoveStart(rewrite.start));
     }
 
-    /// When to write everything again.
+    /// Returns the log size that triggers a rewrite.
     fn log_bytes_max(&self) -> u64 {
         self.config.log_bytes_rewrite + 3 * self.groups.bytes() as u64
     }

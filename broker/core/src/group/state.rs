@@ -1,4 +1,5 @@
-//! The groups of one coordinator, as its records have them, and beside that what a restart may forget.
+//! The in-memory state of a coordinator's groups: the persisted part, and the volatile part that a
+//! restart loses.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Range;
@@ -13,23 +14,23 @@ use super::limits::{CLIENT_BYTES_MAX, OFFSETS_PER_RECORD_MAX};
 use super::subscription::Subscription;
 use crate::ids::{PartitionIdx, TopicId};
 
-/// Who divides the partitions among the members of a group.
+/// The group protocol, which determines where partitions are assigned.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GroupKind {
-    /// The coordinator.
+    /// The coordinator assigns partitions.
     Consumer,
-    /// One of the members, see [`super::classic`].
+    /// The group leader assigns partitions, see [`super::classic`].
     Classic,
 }
 
-/// The place of a group in a partition.
+/// A group's committed position in a partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CommittedOffset {
     /// The next record to be read.
     pub offset: Offset,
-    /// Leader epoch of the last record that was processed, if the reader knows it.
+    /// Leader epoch of the last processed record, if the consumer knows it.
     pub leader_epoch: Option<LeaderEpoch>,
-    /// The reader's own text.
+    /// An opaque string from the consumer.
     pub metadata: Box<str>,
     /// A negative number that a Kafka client committed, such as -2 for the log start. `offset` is then 0.
     pub sentinel: Option<i64>,
@@ -47,17 +48,17 @@ impl CommittedOffset {
     }
 }
 
-/// Who a member is, for those who look at the group.
+/// A member's client, used only to describe the group.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Client {
-    /// What it calls itself.
+    /// The client id.
     pub id: String,
-    /// Where its connection comes from.
+    /// The peer address of the connection.
     pub address: String,
 }
 
 impl Client {
-    /// The first bytes of each text: they are only looked at.
+    /// Truncates both strings to the limit. They are only displayed.
     pub(super) fn cut(mut self) -> Client {
         for text in [&mut self.id, &mut self.address] {
             text.truncate(text.floor_char_boundary(CLIENT_BYTES_MAX));
@@ -66,17 +67,17 @@ impl Client {
     }
 }
 
-/// A partition in the hands of a member.
+/// A member's ownership of a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Hold {
-    /// The assignment that gave it to the member, who has had it ever since.
+    /// The epoch since which the member has owned the partition continuously.
     pub(super) since: GroupEpoch,
-    /// The assignment that took it away. Nobody else gets it before the member has confirmed that
-    /// assignment or a later one.
+    /// The epoch that revoked it. No other member gets it until this member acknowledges that epoch
+    /// or a later one.
     pub(super) revoked: Option<GroupEpoch>,
 }
 
-/// What is written of a member.
+/// The persistent state of a member.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Membership {
     pub(super) instance: Option<InstanceId>,
@@ -85,22 +86,22 @@ pub(super) struct Membership {
     pub(super) assignor: Assignor,
     pub(super) session_timeout_ms: u32,
     pub(super) rebalance_timeout_ms: u32,
-    /// When it joined last. Tells its present connection from earlier ones.
+    /// Epoch of the latest join. Distinguishes the current connection from earlier ones.
     pub(super) joined: GroupEpoch,
-    /// Its present assignment.
+    /// Epoch of the current assignment.
     pub(super) epoch: GroupEpoch,
-    /// Everything that it may be reading.
+    /// All partitions that the member may still be consuming, including revoked ones.
     pub(super) holds: BTreeMap<PartitionKey, Hold>,
 }
 
 impl Membership {
-    /// What it is meant to read.
+    /// Returns the owned partitions that are not revoked.
     pub(super) fn assigned(&self) -> impl Iterator<Item = PartitionKey> {
         let assigned = self.holds.iter().filter(|(_, hold)| hold.revoked.is_none());
         assigned.map(|(key, _)| *key)
     }
 
-    /// What it has not given up yet.
+    /// Returns the revoked partitions that are not yet released.
     pub(super) fn revoking(&self) -> impl Iterator<Item = PartitionKey> {
         let revoking = self.holds.iter().filter(|(_, hold)| hold.revoked.is_some());
         revoking.map(|(key, _)| *key)
@@ -116,21 +117,21 @@ impl Membership {
     }
 }
 
-/// A member, and what is known of it only here and now.
+/// A member's persistent and volatile state.
 #[derive(Debug)]
 pub(super) struct Member {
     pub(super) kept: Membership,
-    /// When it gave the last sign of life, by the monotonic clock.
+    /// Monotonic time of the last heartbeat or other request.
     pub(super) heard_ms: u64,
-    /// Since when it has had partitions that it was to give up, by the monotonic clock.
+    /// Monotonic time since which the member has had unreleased revoked partitions.
     pub(super) revoking_ms: Option<u64>,
 }
 
-/// What a group has to do with a topic.
+/// A group's state for one topic.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct GroupTopic {
-    /// How many partitions the topic had when the group first subscribed to it. Those that were added
-    /// later are read from their first record.
+    /// The topic's partition count when the group first subscribed. Partitions added later are
+    /// consumed from their first record.
     pub(super) partitions_at_first: u32,
     pub(super) offsets: BTreeMap<PartitionIdx, CommittedOffset>,
 }
@@ -141,7 +142,8 @@ impl GroupTopic {
     }
 }
 
-/// What things take at most in memory, beside their texts. More than in a record, and about as much as measured.
+/// Upper bounds on memory use, excluding strings. They exceed the encoded sizes and are close to
+/// measured values.
 const GROUP_BYTES: usize = 640;
 const TOPIC_BYTES: usize = 320;
 const MEMBER_BYTES: usize = 768;
@@ -152,33 +154,32 @@ fn offset_bytes(offset: &CommittedOffset) -> usize {
     OFFSET_BYTES + offset.metadata.len()
 }
 
-/// A group.
 #[derive(Debug)]
 pub(super) struct Group {
     pub(super) kind: GroupKind,
     pub(super) epoch: GroupEpoch,
-    /// Since when it has had no members, by the wall clock. `None` while it has some, and until a timer
-    /// has seen that it has none.
+    /// Wall-clock time at which the group became empty. `None` while it has members, and until a
+    /// timer notices that it has none.
     pub(super) empty_since_ms: Option<i64>,
     pub(super) members: BTreeMap<MemberId, Box<Member>>,
     pub(super) topics: BTreeMap<TopicId, GroupTopic>,
-    /// Of a classic group: the members when their partitions were last divided.
+    /// Classic groups only: the latest generation with a complete assignment.
     pub(super) generation: Option<Box<Generation>>,
 
-    /// End of its last record: nobody hears of the group before that is committed.
+    /// End offset of the group's last record. Responses about the group wait until it is committed.
     pub(super) written: Offset,
-    /// The topology by which its partitions were divided last, counted by the coordinator. `None` if they
-    /// have to be divided anew.
+    /// The coordinator's topology version at the last assignment. `None` if a new assignment is
+    /// needed.
     pub(super) divided: Option<u64>,
-    /// Who gets the partitions that others have not given up yet. A plan, not a promise: after a restart
-    /// it is made anew.
+    /// Target owners of the partitions that are not yet released. Not persisted: recomputed after a
+    /// restart.
     pub(super) next_owners: BTreeMap<PartitionKey, MemberId>,
-    /// When to look after it, by the monotonic clock.
+    /// Monotonic time at which the group's timer fires.
     pub(super) timer_ms: Option<u64>,
 }
 
-/// One change of a group. Values are whole, never differences: of several changes of one thing the last
-/// counts, whichever came before.
+/// One change to a group. It holds complete values, never deltas, so the last change to an item
+/// wins.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Change {
     Group {
@@ -190,7 +191,7 @@ pub(super) enum Change {
     Generation(Box<Generation>),
     Member(MemberId, Membership),
     MemberRemoved(MemberId),
-    /// Offsets that are not named stay; `None` deletes one.
+    /// Offsets that are not listed are unchanged. `None` deletes an offset.
     Topic {
         topic: TopicId,
         partitions_at_first: u32,
@@ -200,7 +201,7 @@ pub(super) enum Change {
 }
 
 impl Change {
-    /// What there is to say of a group but for its members and topics.
+    /// Sets a group's own fields, excluding members and topics.
     pub(super) fn group(kind: GroupKind, epoch: GroupEpoch, empty_since_ms: Option<i64>) -> Change {
         Change::Group {
             kind,
@@ -209,7 +210,7 @@ impl Change {
         }
     }
 
-    /// A topic that the group has had nothing to do with so far.
+    /// Registers a topic that is new to the group.
     pub(super) fn topic(topic: TopicId, partitions_at_first: u32) -> Change {
         Change::Topic {
             topic,
@@ -218,7 +219,7 @@ impl Change {
         }
     }
 
-    /// Offsets in one topic, in records that are not too large.
+    /// Splits one topic's offsets into changes that each fit in a record.
     pub(super) fn offsets(
         topic: TopicId,
         partitions_at_first: u32,
@@ -250,19 +251,19 @@ impl Group {
         }
     }
 
-    /// How many of its records have to be read to know it.
+    /// Returns the number of records needed to describe the group.
     fn parts(&self) -> usize {
         1 + self.members.len() + self.topics.len() + usize::from(self.generation.is_some())
     }
 
-    /// The member with a static name.
+    /// Returns the static member with this instance id.
     pub(super) fn instance(&self, instance: &InstanceId) -> Option<&MemberId> {
         let named = |member: &Member| member.kept.instance.as_ref() == Some(instance);
         let mut members = self.members.iter();
         members.find(|(_, member)| named(member)).map(|(id, _)| id)
     }
 
-    /// Everything there is to write of it.
+    /// Returns the changes that recreate the group.
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
         for (&topic, known) in &self.topics {
@@ -279,7 +280,7 @@ impl Group {
         changes
     }
 
-    /// Applies a change; by how much more memory the group then takes, and by how much less.
+    /// Applies a change and returns the bytes of memory added and freed.
     fn apply(&mut self, change: Change) -> (usize, usize) {
         match change {
             Change::Group {
@@ -290,7 +291,7 @@ impl Group {
                 self.kind = kind;
                 self.epoch = self.epoch.max(epoch);
                 self.empty_since_ms = empty_since_ms;
-                // Only a classic group with members has one.
+                // Only a non-empty classic group has a generation.
                 let is_over = kind != GroupKind::Classic || empty_since_ms.is_some();
                 let ended = self.generation.take_if(|_| is_over);
                 (0, ended.map_or(0, |generation| generation.bytes()))
@@ -363,10 +364,10 @@ pub(super) struct Groups {
 }
 
 impl Groups {
-    /// The only way in which anything that is written of a group changes. `end` is where the change's
-    /// record ends.
+    /// Applies a change. This is the only way to modify persistent group state. `end` is the offset
+    /// after the change's record.
     pub(super) fn apply(&mut self, key: &GroupKey, change: Change, end: Offset) {
-        // Each record has the group's name in it.
+        // Every record contains the group name.
         let name_bytes = key.as_str().len();
         if matches!(change, Change::GroupDeleted) {
             if let Some(group) = self.groups.remove(key) {
@@ -385,7 +386,7 @@ impl Groups {
         let group = self
             .groups
             .get_mut(key)
-            .expect("it was made if it was not there");
+            .expect("the group was inserted above");
         group.written = end;
         let parts = group.parts();
         let (more, less) = group.apply(change);
@@ -400,14 +401,14 @@ impl Groups {
         self.groups.get_mut(key)
     }
 
-    /// Groups behind `after` by key, or all.
+    /// Returns the groups whose key sorts after `after`, or all groups.
     pub(super) fn behind<'s>(&'s self, after: Option<&GroupKey>) -> Range<'s, GroupKey, Group> {
         use std::ops::Bound::{Excluded, Unbounded};
         self.groups
             .range::<GroupKey, _>((after.map_or(Unbounded, Excluded), Unbounded))
     }
 
-    /// About what all of this takes in memory. Written down it takes less.
+    /// Approximate memory use of all groups. The encoded form is smaller.
     pub(super) fn bytes(&self) -> usize {
         self.bytes
     }

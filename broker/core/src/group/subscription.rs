@@ -1,4 +1,4 @@
-//! What a member wants to read.
+//! Topic subscriptions of group members.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use super::topology::Topology;
 use crate::limits::NAMESPACE_BYTES_MAX;
 use crate::names::{TopicName, is_namespace};
 
-/// Why nobody can subscribe to this.
+/// An invalid subscription.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SubscriptionError {
     /// Neither topics nor a pattern.
@@ -22,7 +22,6 @@ pub enum SubscriptionError {
          pattern"
     )]
     TooManyTopics {
-        /// How many.
         got: usize,
     },
     /// The pattern's namespace is not a DNS label.
@@ -31,30 +30,29 @@ pub enum SubscriptionError {
          namespace, `namespace/pattern`"
     )]
     Namespace {
-        /// What stands there, cut to a few bytes more than allowed.
+        /// The given value, truncated to just over the allowed length.
         namespace: String,
     },
     /// The pattern is too long.
     #[error("the pattern takes {bytes} bytes, at most {PATTERN_BYTES_MAX} are allowed")]
     PatternTooLong {
-        /// Its length.
         bytes: usize,
     },
-    /// The pattern is no regular expression.
+    /// The pattern is not a valid regular expression.
     #[error("the pattern is not a regular expression: {reason}")]
     Pattern {
-        /// Where it goes wrong.
+        /// The regex parser's error message.
         reason: String,
     },
 }
 
-/// Topics by a regular expression that matches their whole name, in one namespace. Cheap to clone.
+/// A regular expression that matches whole topic names within one namespace. Cheap to clone.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicPattern(Arc<str>);
 
 impl TopicPattern {
-    /// Reads `pattern` or `namespace/pattern`; a bare pattern is meant for `default_namespace`. No
-    /// topic has a slash in its name, so the first one ends the namespace.
+    /// Parses `pattern` or `namespace/pattern`. A bare pattern applies to `default_namespace`.
+    /// Topic names contain no slash, so the first one ends the namespace.
     pub fn parse(input: &str, default_namespace: &str) -> Result<TopicPattern, SubscriptionError> {
         let (namespace, pattern) = input.split_once('/').unwrap_or((default_namespace, input));
         if pattern.is_empty() {
@@ -68,7 +66,8 @@ impl TopicPattern {
             let namespace = namespace.chars().take(NAMESPACE_BYTES_MAX + 1).collect();
             return Err(SubscriptionError::Namespace { namespace });
         }
-        // Alone first: what only makes sense between the brackets that `whole` adds is no expression.
+        // Compile the bare pattern first, to reject one that is only valid inside the anchoring
+        // parentheses.
         compile(pattern)?;
         whole(pattern)?;
         Ok(TopicPattern(format!("{namespace}/{pattern}").into()))
@@ -79,8 +78,8 @@ impl TopicPattern {
         &self.0
     }
 
-    /// What [`TopicPattern::as_str`] gave. It is not compiled: a library that refuses today what it took
-    /// before must not keep a group from being read.
+    /// Restores the output of [`TopicPattern::as_str`] without compiling it, so that a stricter
+    /// regex library cannot make a stored group unreadable.
     pub fn stored(text: &str) -> Option<TopicPattern> {
         text.contains('/').then(|| TopicPattern(text.into()))
     }
@@ -90,7 +89,7 @@ impl TopicPattern {
         let Ok(pattern) = whole(pattern) else {
             tracing::error!(
                 pattern = self.as_str(),
-                "the pattern of a group matches nothing: it is no expression"
+                "a group's pattern is not a valid regular expression and matches nothing"
             );
             return Vec::new();
         };
@@ -113,7 +112,7 @@ fn whole(pattern: &str) -> Result<Regex, SubscriptionError> {
     compile(&format!("^(?:{pattern})$"))
 }
 
-/// Names are ASCII, and so are patterns: without the tables of Unicode they are small.
+/// Compiles without Unicode tables, which keeps patterns small. Topic names are ASCII.
 fn compile(pattern: &str) -> Result<Regex, SubscriptionError> {
     RegexBuilder::new(pattern)
         .unicode(false)
@@ -132,7 +131,7 @@ pub struct Subscription {
 }
 
 impl Subscription {
-    /// At least one topic or a pattern.
+    /// Requires at least one topic or a pattern.
     pub fn new(
         mut topics: Vec<TopicName>,
         pattern: Option<TopicPattern>,
@@ -146,7 +145,8 @@ impl Subscription {
         }
     }
 
-    /// Topics that a classic member names. There may be none: it may have looked for a pattern itself.
+    /// Creates a classic member's subscription. It may be empty, because such a client resolves
+    /// patterns itself.
     pub fn of_topics(topics: Vec<TopicName>) -> Result<Subscription, SubscriptionError> {
         match topics.is_empty() {
             true => Ok(Subscription {
@@ -157,12 +157,11 @@ impl Subscription {
         }
     }
 
-    /// Topics by name, sorted.
+    /// Returns the explicitly listed topics, sorted.
     pub fn topics(&self) -> &[TopicName] {
         &self.topics
     }
 
-    /// Topics by pattern.
     pub fn pattern(&self) -> Option<&TopicPattern> {
         self.pattern.as_ref()
     }
@@ -181,7 +180,7 @@ impl Subscription {
         matching
     }
 
-    /// Bytes of its texts.
+    /// Approximate memory use of the topic names and the pattern.
     pub(super) fn bytes(&self) -> usize {
         let topics = self.topics.iter().map(|name| name.as_str().len() + 48);
         topics.sum::<usize>() + self.pattern.as_ref().map_or(0, |pattern| pattern.0.len())

@@ -1,4 +1,4 @@
-//! A coordinator with a log that commits at once, or when it is told to.
+//! A test harness: a coordinator with a log that commits immediately or on demand.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub(super) fn name(text: &str) -> TopicName {
     TopicName::parse(text, "default").unwrap()
 }
 
-/// Topics by name and number of partitions; the first has id 1.
+/// Builds a topology from names and partition counts. Topic ids start at 1.
 pub(super) fn topology(topics: &[(&str, u32)]) -> Topology {
     let shape = |(number, (text, partitions)): (u128, &(&str, u32))| {
         let id = topic_id(number);
@@ -63,7 +63,7 @@ pub(super) fn key(name: &str) -> GroupKey {
     GroupKey::new("default", name).unwrap()
 }
 
-/// Everything that is written of all groups.
+/// Returns the persistent state of all groups.
 pub(super) fn written(groups: &Groups) -> Vec<(GroupKey, Vec<Change>)> {
     let groups = groups.behind(None);
     groups
@@ -80,13 +80,13 @@ pub(super) struct Bench {
     pub(super) log: Vec<Batch>,
     pub(super) log_start: Offset,
     committed: Offset,
-    /// While groups are written again, what a successor would read is compared with what the coordinator
-    /// knows after each step.
+    /// If set, each step during a rewrite compares a replay of the log with the coordinator's
+    /// state.
     pub(super) watched: bool,
-    /// Nothing is committed for the moment.
+    /// While set, nothing is committed.
     pub(super) held_up: bool,
     answers: HashMap<Ticket, Result<Answer, Refusal>>,
-    /// Members that were said to have a new assignment.
+    /// Members that were notified of a new assignment.
     pub(super) assigned: Vec<String>,
     pub(super) tickets: u64,
 }
@@ -131,7 +131,7 @@ impl Bench {
             .map_or(Offset::ZERO, |batch| batch.header().end_offset())
     }
 
-    /// A turn, and those in which it hears that its records are committed.
+    /// Steps the coordinator, then keeps stepping until its records are committed.
     pub(super) fn turn(&mut self, inputs: Vec<Input>) {
         self.step(inputs);
         while !self.held_up && self.committed < self.log_end() {
@@ -151,7 +151,7 @@ impl Bench {
                 Output::Answer(ticket, result) => {
                     assert!(
                         self.answers.insert(ticket, result).is_none(),
-                        "one answer each"
+                        "one response per request"
                     );
                 }
                 Output::Assigned { member, .. } => self.assigned.push(member.to_string()),
@@ -165,7 +165,7 @@ impl Bench {
         }
     }
 
-    /// Asks without waiting for the answer.
+    /// Sends a request without waiting for the response.
     pub(super) fn send(&mut self, group: &str, request: Request) -> Ticket {
         self.tickets += 1;
         let ticket = Ticket(self.tickets);
@@ -184,7 +184,7 @@ impl Bench {
 
     pub(super) fn ask(&mut self, group: &str, request: Request) -> Result<Answer, Refusal> {
         let ticket = self.send(group, request);
-        self.answer(ticket).expect("all is committed")
+        self.answer(ticket).expect("all records are committed")
     }
 
     pub(super) fn change_topics(&mut self, topics: &[(&str, u32)]) {
@@ -203,7 +203,7 @@ impl Bench {
         self.turn(vec![Input::Tick]);
     }
 
-    /// What a coordinator reads that begins at `start`.
+    /// Replays the log from `start`.
     pub(super) fn replay(&self, start: Offset) -> Replay {
         let mut replay = Replay::new(start);
         for batch in self
@@ -216,7 +216,7 @@ impl Bench {
         replay
     }
 
-    /// The coordinator stops without a word, and another one takes over.
+    /// Simulates a crash and a takeover by a new coordinator.
     pub(super) fn restart(&mut self) {
         let replay = self.replay(self.log_start);
         self.coordinator =
@@ -225,7 +225,7 @@ impl Bench {
         self.turn(Vec::new());
     }
 
-    /// The end of the log is lost: it was not committed. Another coordinator takes over.
+    /// Drops the uncommitted tail of the log and starts a new coordinator.
     pub(super) fn lose_uncommitted(&mut self) {
         let committed = self.committed;
         self.log
@@ -272,7 +272,7 @@ impl Consumer {
         self.reads = assignment.partitions;
     }
 
-    /// A heartbeat; a new assignment is taken over. Whether there was one.
+    /// Sends a heartbeat and applies any new assignment. Returns whether there was one.
     pub(super) fn beat(&mut self, bench: &mut Bench) -> bool {
         match bench.ask(self.group, Request::Heartbeat(self.caller.clone())) {
             Ok(Answer::Heartbeat(assignment)) => {
@@ -303,17 +303,18 @@ impl Consumer {
     }
 }
 
-/// Heartbeats of all until nothing changes any more.
+/// Sends heartbeats for all consumers until their assignments are stable.
 pub(super) fn settle(bench: &mut Bench, consumers: &mut [&mut Consumer]) {
     let mut quiet_rounds = 0;
     for _ in 0..200 {
         let beats = consumers.iter_mut().map(|consumer| consumer.beat(bench));
         let changed = beats.filter(|is_new| *is_new).count() > 0;
-        // What the last member gives up in one round the first sees in the next.
+        // A partition that the last member releases in one round reaches the first member in the
+        // next.
         quiet_rounds = if changed { 0 } else { quiet_rounds + 1 };
         if quiet_rounds == 2 {
             return;
         }
     }
-    panic!("it never ends");
+    panic!("the assignments do not converge");
 }

@@ -1,5 +1,5 @@
-//! What happens to a group because time passes. Each group has one timer, so that a turn looks only at
-//! groups for which something is due.
+//! Session, rebalance and retention timeouts. Each group has one timer, so a step visits only the
+//! groups that are due.
 
 use headwater_log::planted::{self, Bug};
 
@@ -9,8 +9,7 @@ use super::limits::EXPIRY_CHECK_MS;
 use super::state::{Change, Group, Member};
 
 impl Coordinator {
-    /// Looks after every group whose time has come. On a full disk nothing can be done about it, and it stays
-    /// due.
+    /// Fires all due timers. While the disk is full nothing can be written, so they stay due.
     pub(super) fn look_after_due(&mut self) {
         if self.context.storage_full {
             return;
@@ -24,7 +23,7 @@ impl Coordinator {
         }
     }
 
-    /// Sets the timer of a group to when something may next be due.
+    /// Sets a group's timer to its next deadline.
     pub(super) fn arm(&mut self, key: &GroupKey) {
         self.disarm(key);
         let classic = self.classic.get(key);
@@ -49,14 +48,14 @@ impl Coordinator {
         }
     }
 
-    /// Deletes a group with all that belongs to it.
+    /// Deletes a group with its timer and classic state.
     pub(super) fn remove(&mut self, key: &GroupKey) {
         self.disarm(key);
         self.classic.forget(key);
         self.write(key, Change::GroupDeleted);
     }
 
-    /// Sets the timers of all groups, and those of members that had to give up partitions.
+    /// Arms the timers of all groups and restarts the revocation timers of their members.
     pub(super) fn arm_all(&mut self) {
         if planted::instead(Bug::GroupTimersForgotten, false, true) {
             return;
@@ -70,7 +69,7 @@ impl Coordinator {
             let group = self
                 .groups
                 .get_mut(&key)
-                .expect("it was there a moment ago");
+                .expect("the key was just listed");
             for member in group.members.values_mut() {
                 let revoking = member.kept.revoking().next().is_some();
                 member.revoking_ms = revoking.then_some(self.heard_from_ms);
@@ -79,7 +78,7 @@ impl Coordinator {
         }
     }
 
-    /// When to look after a group. Once that was done it is later than now.
+    /// Returns a group's next deadline. After the timer has fired, it is in the future.
     fn due_ms(&self, group: &Group) -> u64 {
         let Some(since_ms) = group.empty_since_ms else {
             let members = group.members.values().map(|member| self.gone_ms(member));
@@ -90,7 +89,8 @@ impl Coordinator {
             + left_ms.clamp(*EXPIRY_CHECK_MS.start(), *EXPIRY_CHECK_MS.end())
     }
 
-    /// When a member counts as gone if nothing is heard of it until then.
+    /// Returns when a member expires unless it sends a heartbeat or releases its revoked
+    /// partitions.
     fn gone_ms(&self, member: &Member) -> u64 {
         let silent_ms =
             member.heard_ms.max(self.heard_from_ms) + u64::from(member.kept.session_timeout_ms);

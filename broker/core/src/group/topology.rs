@@ -1,4 +1,4 @@
-//! The topics that groups can read.
+//! The topics that groups can consume.
 
 use std::collections::BTreeMap;
 
@@ -7,16 +7,14 @@ use headwater_log::PartitionKey;
 use crate::ids::{PartitionIdx, TopicId};
 use crate::names::TopicName;
 
-/// A topic as groups see it.
+/// A topic's id and partition count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TopicShape {
-    /// Its id.
     pub id: TopicId,
-    /// How many partitions it has.
     pub partitions: u32,
 }
 
-/// Every topic that clients may read, at one moment. Shared by all coordinators of a broker.
+/// A snapshot of all topics that clients may read. Shared by all coordinators of a broker.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Topology {
     topics: BTreeMap<TopicName, TopicShape>,
@@ -24,7 +22,7 @@ pub struct Topology {
 }
 
 impl Topology {
-    /// Of all topics but the cluster's own.
+    /// `topics` must exclude internal topics.
     pub fn new(topics: impl IntoIterator<Item = (TopicName, TopicShape)>) -> Topology {
         let topics: BTreeMap<_, _> = topics.into_iter().collect();
         let by_id = |(name, shape): (&TopicName, &TopicShape)| (shape.id, name.clone());
@@ -32,22 +30,20 @@ impl Topology {
         Topology { topics, names }
     }
 
-    /// Topics by name.
     pub fn topics(&self) -> impl Iterator<Item = (&TopicName, &TopicShape)> {
         self.topics.iter()
     }
 
-    /// A topic by name.
     pub fn topic(&self, name: &TopicName) -> Option<&TopicShape> {
         self.topics.get(name)
     }
 
-    /// The name of a topic that exists.
+    /// Returns a topic's name, if it exists.
     pub fn name(&self, id: TopicId) -> Option<&TopicName> {
         self.names.get(&id)
     }
 
-    /// The name and number of a partition that exists.
+    /// Returns a partition's topic name and index, if it exists.
     pub(super) fn partition(&self, key: PartitionKey) -> Option<(&TopicName, PartitionIdx)> {
         let name = self.name(TopicId(key.topic))?;
         let exists = key.index < self.topic(name)?.partitions;

@@ -1,4 +1,4 @@
-//! What the proposer of a command is told.
+//! Typed responses to commands.
 
 use std::ops::Range;
 
@@ -9,13 +9,12 @@ use super::parts::NamedProducer;
 use super::tier::{CommitTierHeads, JudgedHeads};
 use crate::ids::ProducerId;
 
-/// A command, and what its proposer is told once it is accepted: of a [`Command`] all that it has
-/// changed.
+/// A command with a typed response for its proposer. For a plain [`Command`], the response is the
+/// whole [`Applied`].
 pub trait Answered: Into<Command> {
-    /// What the proposer is told.
     type Answer;
 
-    /// Finds the answer in what this command has changed.
+    /// Extracts the response from the command's effect.
     fn answer(applied: Applied) -> Self::Answer;
 }
 
@@ -27,7 +26,7 @@ impl Answered for Command {
     }
 }
 
-macro_rules! answered {
+macro_rules! typed_commands {
     ($($command:ident => $applied:ident($answer:ty);)*) => {$(
         impl From<$command> for Command {
             fn from(command: $command) -> Command {
@@ -48,7 +47,7 @@ macro_rules! answered {
     )*};
 }
 
-answered! {
+typed_commands! {
     RegisterBroker => BrokerRegistered(Registered);
     AllocateProducerIds => ProducerIds(Range<ProducerId>);
     InitNamedProducer => NamedProducer(NamedProducer);

@@ -1,4 +1,4 @@
-//! What an accepted command has changed: what the shell acts upon.
+//! The effects of accepted commands, which the async shell acts on.
 
 use std::ops::Range;
 
@@ -10,104 +10,94 @@ use super::parts::NamedProducer;
 use super::tier::JudgedHeads;
 use crate::ids::{BrokerEpoch, BrokerId, ProducerId, TopicId};
 
-/// What an accepted command has changed. The image holds the rest.
+/// The effect of an accepted command. Further details are in the image.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Applied {
-    /// All was so already.
+    /// The command changed nothing.
     Nothing,
-    /// The cluster was formed.
     ClusterFormed,
-    /// A broker is registered (also the answer where it was already).
+    /// A broker registered, or was already registered.
     BrokerRegistered(Registered),
-    /// The broker's incarnation is recorded.
     IncarnationConfirmed,
-    /// A topic is there: its replicas open their partitions, and the leaders lead.
+    /// A topic was created. Its replicas must open their partitions and take their roles.
     TopicCreated {
-        /// The topic.
         id: TopicId,
     },
-    /// A topic has changed.
     TopicUpdated {
-        /// The topic.
         id: TopicId,
-        /// Its settings are others.
+        /// Whether the topic's settings changed.
         config_changed: bool,
-        /// The partitions that are new, to be opened like those of a new topic.
+        /// The new partitions, which are opened like those of a new topic.
         added: Range<u32>,
     },
-    /// A topic is gone: brokers that hold replicas close them, remove the directory, and confirm.
+    /// A topic was deleted. Brokers with replicas close them, remove the directory and confirm.
     TopicDeleted {
-        /// The topic.
         id: TopicId,
-        /// How many partitions it had.
+        /// The topic's partition count.
         partitions: u32,
     },
-    /// A broker's part of a deleted topic is gone, or the tier's.
+    /// A broker or the tier has removed its data of a deleted topic.
     TopicDeletionConfirmed {
-        /// Whether it was the last part, so that the tombstone was dropped.
+        /// Whether this was the last confirmation, so that the deleted-topic marker was dropped.
         last: bool,
     },
-    /// These producer ids are nobody else's.
+    /// Producer ids allocated exclusively to the proposer.
     ProducerIds(Range<ProducerId>),
-    /// A named producer has this identity from now on.
+    /// The new id and epoch of a named producer.
     NamedProducer(NamedProducer),
-    /// New heads in the tier were judged.
+    /// The results of proposed tier heads.
     TierHeads(JudgedHeads),
-    /// The cluster is at a higher feature level.
+    /// The cluster's feature level was raised.
     FeatureLevelRaised {
-        /// The level.
         level: u32,
     },
-    /// The objects of the cluster that this one was restored from are its own now.
+    /// The cluster has adopted the tier objects of the cluster it was restored from.
     TierAdopted,
-    /// Other settings are in force for topics that do not say.
+    /// The default topic settings changed.
     TopicDefaultsSet,
-    /// The broker leads nothing any more, and others do in its place where they can.
+    /// The broker lost its leaderships, which moved to other replicas where possible.
     BrokerFenced,
-    /// The broker may lead and be in sync, and leads what nobody led.
+    /// The broker may lead and join ISRs again, and took over leaderless partitions.
     BrokerUnfenced,
-    /// The broker is there for something else.
+    /// The broker's admin state changed.
     DutyChanged,
-    /// The broker is none any more.
+    /// The broker was removed from the cluster.
     BrokerRetired,
-    /// Partitions are to have other replicas.
+    /// Partitions have new target replicas.
     ReplicasMove,
-    /// The broker leads, with what it has.
+    /// The broker was elected leader despite possible data loss.
     LeadsWithLoss,
-    /// New in-sync sets were judged.
+    /// The results of proposed ISR changes.
     InSync(JudgedInSync),
-    /// Ends of logs are known. Where they were the last that were waited for, somebody leads.
+    /// Log ends were recorded. Partitions that now have all required reports got a leader.
     LogEndsKnown,
-    /// Faulty replicas gave way, went offline or came back.
+    /// Faulty replicas yielded leadership or ISR membership, went offline or recovered.
     ReplicasReported,
-    /// The broker has another impairment, or none any more.
+    /// The broker's impairment was set or cleared.
     ImpairmentSet,
-    /// The broker leads partitions again whose preferred replica it is.
+    /// The broker again leads the partitions whose preferred replica it is.
     LeadershipReclaimed,
     /// Partitions have the leaders that an administrator requested.
     LeadersElected,
-    /// The broker has another rack.
     RackSet,
     /// The disruption token was taken or returned.
     DisruptionTokenChanged,
 }
 
-/// A broker's registration.
+/// The result of a broker's registration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Registered {
-    /// Its id.
     pub broker: BrokerId,
-    /// Its registration.
     pub epoch: BrokerEpoch,
-    /// The recorded incarnation is not among the broker's: its disk is an old copy of itself, and
-    /// what it had acknowledged may be missing.
+    /// The broker does not know the incarnation on record: its disk was restored from an older
+    /// copy, and acknowledged writes may be missing.
     pub rolled_back: bool,
-    /// The partitions that it leads under a new epoch: none while it is fenced.
+    /// The partitions that the broker leads under a new epoch. Empty while it is fenced.
     pub led: Vec<(PartitionKey, LeaderEpoch)>,
 }
 
 impl Applied {
-    /// Whether the image is another than before: its revision has risen.
+    /// Whether the image changed, which raises its revision.
     pub(super) fn changes(&self) -> bool {
         match self {
             Applied::Nothing => false,

@@ -1,4 +1,4 @@
-//! What changes the metadata.
+//! Commands that change the metadata.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -20,112 +20,111 @@ use super::repair::ReportReplicas;
 use super::tier::CommitTierHeads;
 use super::topic_config::TopicConfig;
 
-/// The highest feature level that this program knows. Raised with each new kind of command, each
-/// change of a persisted format, and each change of what an old command does (placement included).
+/// The highest feature level that this build supports. Raise it with each new command, each change
+/// of a persisted format, and each change in an existing command's behaviour (including placement).
 pub const FEATURE_LEVEL: u32 = 8;
-/// The feature level of everything about the tier.
+/// The feature level of tiered storage.
 pub const TIER_LEVEL: u32 = 2;
-/// The feature level of consumer groups, and of what several brokers have to know of each other.
+/// The feature level of consumer groups and of the broker details that a multi-broker cluster
+/// needs.
 pub const GROUPS_LEVEL: u32 = 3;
-/// The feature level of replicas on several brokers: fencing, elections, changes of in-sync sets.
+/// The feature level of replication: fencing, elections and ISR changes.
 pub const REPLICAS_LEVEL: u32 = 4;
-/// The feature level of what the operator needs for several brokers: disruption tokens, and racks set by command.
+/// The feature level that the operator needs for several brokers: disruption tokens and racks set
+/// by command.
 pub const OPERATOR_LEVEL: u32 = 5;
 /// The feature level of offline replicas.
 pub const REPAIR_LEVEL: u32 = 6;
-/// The feature level of safe reassignments and leader hand-overs. A cluster of several brokers raises it by itself once all
-/// of them support it.
+/// The feature level of safe reassignments and leadership transfers. A multi-broker cluster moves
+/// to it automatically once all brokers support it.
 pub const SAFETY_LEVEL: u32 = 7;
 /// The feature level of values that Kafka accepts and earlier brokers reject.
 pub const KAFKA_LEVEL: u32 = 8;
 
-/// A change of the metadata. Each is judged alone, and accepted or refused as a whole.
+/// A change to the metadata. Each command is validated separately and applied atomically.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Command {
-    /// Forms the cluster. The same again changes nothing.
+    /// Forms the cluster. Idempotent.
     FormCluster(FormCluster),
-    /// A broker's process has started. Its leaderships end: a broker that is alone leads under the next
-    /// epoch, one of several is fenced until [`Command::UnfenceBroker`]. The same incarnation again
-    /// changes its addresses and nothing else.
+    /// Registers a broker process, which ends the broker's previous leaderships. A standalone
+    /// broker leads again under the next epoch; otherwise it is fenced until
+    /// [`Command::UnfenceBroker`]. Repeating it with the same incarnation only updates the
+    /// addresses.
     RegisterBroker(RegisterBroker),
-    /// A running broker has drawn a new incarnation id.
+    /// Records a running broker's new incarnation id.
     ConfirmIncarnation(ConfirmIncarnation),
-    /// Creates a topic.
     CreateTopic(CreateTopic),
-    /// Changes a topic's settings or how many replicas it has, or grows it.
+    /// Changes a topic's settings or replication factor, or adds partitions.
     UpdateTopic(UpdateTopic),
-    /// Deletes a topic. A tombstone stays until every replica is known to be gone.
+    /// Deletes a topic. A deleted-topic marker stays until the removal of every replica is
+    /// confirmed.
     DeleteTopic(DeleteTopic),
-    /// A broker holds nothing of a deleted topic any more. Again changes nothing.
+    /// Confirms that a broker has removed its data of a deleted topic. Idempotent.
     ConfirmTopicDeleted {
-        /// The deleted topic.
         id: TopicId,
-        /// The broker.
         broker: BrokerId,
     },
-    /// Takes producer ids out of those that nobody has.
+    /// Allocates a block of unused producer ids.
     AllocateProducerIds(AllocateProducerIds),
-    /// Raises the epoch of a producer that is known by name, which fences who used the name before;
-    /// makes it known if it is not. A name that is new, that gave way to others in between or whose
-    /// epochs are used up gets a new id, which fences nobody: partitions compare epochs of one id.
+    /// Bumps a named producer's epoch, which fences the name's previous user, or registers the
+    /// name. A name that is new, was evicted or has exhausted its epochs gets a new id. That fences
+    /// no producer, because partitions compare epochs per id.
     InitNamedProducer(InitNamedProducer),
-    /// A leader's new heads in the tier. Each is judged alone; the command is accepted even if all
-    /// of them are refused, and then changes nothing.
+    /// Commits a leader's new tier heads. Each is validated separately; if all are rejected, the
+    /// command succeeds without effect.
     CommitTierHeads(CommitTierHeads),
-    /// Nothing of a deleted topic is in the tier any more. Again changes nothing.
+    /// Confirms that a deleted topic's objects are removed from the tier. Idempotent.
     ConfirmTierDeleted {
-        /// The deleted topic.
         id: TopicId,
     },
-    /// Brokers older than this level never come back. Refused unless every broker that ever
-    /// registered knows it; a level that was reached already changes nothing.
+    /// Raises the feature level, which locks out older brokers for good. Rejected unless every
+    /// broker that ever registered supports the level. A level already reached has no effect.
     RaiseFeatureLevel {
         /// The new level, see [`FEATURE_LEVEL`].
         level: u32,
     },
-    /// A restored cluster takes the objects of the old one for its own. Again changes nothing.
+    /// Makes a restored cluster the owner of the source cluster's objects. Idempotent.
     AdoptTier {
         /// The cluster that it was restored from.
         cluster: ClusterId,
     },
-    /// Sets what holds for topics that do not say. The same again changes nothing.
+    /// Sets the defaults for settings that topics do not override. Idempotent.
     SetTopicDefaults(TopicDefaults),
-    /// Creates the topic in which consumer groups keep their state. Changes nothing if there is one,
-    /// whatever its id. No command changes or deletes it.
+    /// Creates the internal topic that stores consumer groups. Has no effect if it exists, whatever
+    /// its id. No command changes or deletes it.
     CreateGroupsTopic(CreateGroupsTopic),
-    /// The quorum does not hear a broker any more: others lead in its place, and it leaves in-sync sets.
-    /// Again changes nothing, nor does it in a cluster of one.
+    /// Fences a broker whose session has expired: it loses its leaderships and leaves ISRs.
+    /// Idempotent, and has no effect in a single-broker cluster.
     FenceBroker(Peer),
-    /// A broker is heard and has its partitions open: it may lead and be in sync. Again changes nothing.
+    /// Unfences a broker that is reachable and has opened its partitions, so that it may lead and
+    /// join ISRs. Idempotent.
     UnfenceBroker(Peer),
-    /// A leader's new in-sync sets. Each is judged alone; the command is accepted even if all of them are
-    /// refused, and then changes nothing.
+    /// Applies a leader's ISR changes. Each is validated separately; if all are rejected, the
+    /// command succeeds without effect.
     ChangeInSync(ChangeInSync),
-    /// Drains a broker, has it leave, or ends either. The same again changes nothing.
+    /// Starts or cancels the draining or removal of a broker. Idempotent.
     SetDuty {
-        /// The broker.
         broker: BrokerId,
-        /// What it is there for from now on.
         duty: Duty,
     },
-    /// A broker that was to leave holds nothing any more. Its id is never used again, and its data directory never joins
-    /// again.
+    /// Retires a leaving broker that holds no replicas. Its id is never reused, and its data
+    /// directory can never rejoin.
     RetireBroker {
-        /// The broker.
         broker: BrokerId,
     },
-    /// Moves partitions to other brokers, or changes who is preferred as leader. The new replicas catch up, a few on each
-    /// broker at a time; once all that a partition is to have are in sync, the others leave and the first one leads.
+    /// Moves partitions to other brokers, or changes their preferred leader. New replicas catch up
+    /// a few at a time per broker. Once all target replicas are in sync, the others are removed and
+    /// the first becomes leader.
     MoveReplicas(MoveReplicas),
-    /// Has a broker lead a partition that has no leader, with the records that it has. What others may have more is lost.
-    /// From feature level 7 it may name the present leader: replicas then give up the records that it lacks.
+    /// Unclean election: makes a broker the leader of a leaderless partition. Records that it lacks
+    /// are lost. From feature level 7 it may name the current leader, and the other replicas then
+    /// truncate the records that it lacks.
     LeadWithLoss {
-        /// The partition.
         partition: PartitionKey,
-        /// Who holds it, or is to.
+        /// A current or target replica of the partition.
         broker: BrokerId,
     },
-    /// How far a broker's logs reach, where the partition waits for that to find a leader, see
+    /// Reports a broker's log ends for partitions that need them to elect a leader, see
     /// [`super::Partition::last_known`].
     TellLogEnds(TellLogEnds),
     /// A broker reports that it cannot take writes, or that it can again. While it is impaired, it leads only what no other
@@ -133,42 +132,41 @@ pub enum Command {
     SetImpairment {
         /// The reporting broker.
         broker: Peer,
-        /// `None` if it is sound.
+        /// `None` if the broker is healthy.
         impairment: Option<Impairment>,
     },
-    /// The broker takes over the settled partitions whose preferred replica it is.
+    /// Moves leadership back to the broker for the stable partitions whose preferred replica it is.
     ReclaimLeadership(Peer),
     /// Sets the rack of a broker. A registration without a rack keeps it.
     SetRack {
-        /// The broker.
         broker: BrokerId,
-        /// Its rack.
         rack: String,
     },
-    /// Asks whether a broker may stop now, see [`super::DisruptionToken`]. The holder may ask again, and is judged again.
+    /// Requests permission for a broker to stop, see [`super::DisruptionToken`]. A repeated request
+    /// by the holder is validated again.
     TakeDisruptionToken {
-        /// The broker.
         broker: BrokerId,
-        /// When, by the proposer's wall clock, in milliseconds since the epoch.
+        /// The proposer's wall clock, in Unix milliseconds.
         time_ms: i64,
     },
-    /// The broker does not stop after all. Changes nothing unless it holds the token.
+    /// Cancels a broker's planned stop. Has no effect unless it holds the token.
     ReturnDisruptionToken {
-        /// The broker.
         broker: BrokerId,
     },
-    /// The condition of some of a broker's replicas. Each takes the step that [`super::Image::repair`] names.
+    /// Reports the condition of some of a broker's replicas. [`super::Image::repair`] determines
+    /// the action for each.
     ReportReplicas(ReportReplicas),
-    /// As [`Command::MoveReplicas`] with Kafka's rules: the number of replicas may change, a target may be down, a new order
-    /// of the same replicas applies at once and keeps the leader, and an empty list returns to the replicas before the move.
+    /// Like [`Command::MoveReplicas`], with Kafka's rules: the replication factor may change, a
+    /// target may be down, a reordering applies immediately and keeps the leader, and an empty list
+    /// cancels the reassignment.
     ReassignPartitions(MoveReplicas),
-    /// Gives each partition the leader that [`super::Image::election`] names, if it names one.
+    /// Elects the leader that [`super::Image::election`] picks for each partition, if any.
     ElectLeaders(ElectLeaders),
 }
 
 impl Command {
-    /// The feature level without which this command makes no sense. Who knows less must stop where
-    /// it reads the command.
+    /// Returns the feature level that this command requires. An older broker must stop when it
+    /// reads the command.
     pub fn feature_level(&self) -> u32 {
         match self {
             Command::RegisterBroker(register)
@@ -222,8 +220,7 @@ impl Command {
         }
     }
 
-    /// The command without what clusters below its feature level do not keep, where it makes sense
-    /// without that.
+    /// Strips optional fields that clusters at `level` do not store.
     pub(super) fn at_level(&self, level: u32) -> Cow<'_, Command> {
         match self {
             Command::RegisterBroker(register) if level < REPLICAS_LEVEL => {
@@ -247,7 +244,6 @@ impl Command {
 /// See [`Command::FormCluster`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FormCluster {
-    /// The new cluster.
     pub cluster: ClusterId,
     /// Data directory of the broker that is to register first.
     pub first_storage: StorageId,
@@ -256,122 +252,112 @@ pub struct FormCluster {
 /// See [`Command::RegisterBroker`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RegisterBroker {
-    /// Its data directory.
+    /// The id of the broker's data directory.
     pub storage: StorageId,
-    /// Every incarnation id since the last that the metadata has confirmed, oldest first, that one
-    /// included; the last is that of this start.
+    /// All incarnation ids from the last confirmed one onwards, oldest first. The last belongs to
+    /// this start.
     pub incarnations: Vec<IncarnationId>,
-    /// Its stable name, a DNS name.
+    /// The broker's stable DNS name.
     pub node_name: String,
-    /// Version of the program.
+    /// The broker's software version.
     pub version: String,
-    /// The highest feature level that it knows: [`FEATURE_LEVEL`].
+    /// The highest feature level that the broker supports: its [`FEATURE_LEVEL`].
     pub feature_level_max: u32,
-    /// Where it can be reached, `host:port` by the name of the listener. Clusters below feature
-    /// level 3 do not keep them: once the level is raised, the same incarnation registers again.
+    /// `host:port` by listener name. Not stored below feature level 3, so the same incarnation
+    /// registers again once the level is raised.
     pub addresses: BTreeMap<String, String>,
-    /// What it shares with brokers that fail together with it, such as a rack or a zone; empty if that is not known. Clusters
-    /// below feature level 4 do not keep it.
+    /// The broker's failure domain, such as a rack or zone, or empty if unknown. Not stored below
+    /// feature level 4.
     pub rack: String,
-    /// What its disk may have lost since the last registration. Clusters below feature level 4 do not
-    /// ask.
+    /// The writes that the disk may have lost since the last registration. Ignored below feature
+    /// level 4.
     pub lost_writes: LostWrites,
 }
 
-/// What a disk may have lost of what was written to it.
+/// The writes that a disk may have lost.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum LostWrites {
-    /// Nothing.
     #[default]
     None,
-    /// What was not synced: the host went down.
+    /// Unsynced writes, after a host crash.
     Unsynced,
-    /// What was synced as well: a sync has failed, or the journal is damaged.
+    /// Synced writes too, after a failed sync or damage to the journal.
     Any,
 }
 
 /// See [`Command::ConfirmIncarnation`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ConfirmIncarnation {
-    /// The broker.
     pub broker: BrokerId,
-    /// Its registration.
     pub epoch: BrokerEpoch,
-    /// The new id.
     pub incarnation: IncarnationId,
 }
 
 /// See [`Command::CreateTopic`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CreateTopic {
-    /// Its id, drawn by the proposer.
+    /// Generated by the proposer.
     pub id: TopicId,
-    /// Its name.
     pub name: TopicName,
-    /// What bare names mean; decides which Kafka names collide, see
+    /// The namespace of bare names. Determines which Kafka names collide, see
     /// [`TopicName::collides_with`].
     pub default_namespace: String,
-    /// How many partitions.
     pub partitions: u32,
-    /// Replicas of each partition; `None` is the cluster's default. Ignored if there are assignments.
+    /// `None` selects the cluster's default. Ignored if there are assignments.
     pub replication_factor: Option<u32>,
     /// The replicas of each partition, the preferred leader first. If it is empty, the cluster places them.
     pub assignments: Vec<Vec<BrokerId>>,
-    /// Its settings.
     pub config: TopicConfig,
-    /// When, by the proposer's wall clock, in milliseconds since the epoch.
+    /// The proposer's wall clock, in Unix milliseconds.
     pub create_time_ms: i64,
 }
 
 /// See [`Command::UpdateTopic`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UpdateTopic {
-    /// The topic.
     pub id: TopicId,
-    /// Refused unless the topic still has this revision.
+    /// The command is rejected unless the topic still has this revision.
     pub expected_revision: Revision,
-    /// Grow to this many partitions.
+    /// The new partition count, which can only grow.
     pub partitions: Option<u32>,
-    /// Hold each partition on so many brokers from now on.
+    /// The new replication factor.
     pub replication_factor: Option<u32>,
     /// The replicas of each added partition, as in [`CreateTopic::assignments`].
     pub assignments: Vec<Vec<BrokerId>>,
-    /// All of its settings from now on.
+    /// Replaces all of the topic's settings.
     pub config: TopicConfig,
 }
 
 /// See [`Command::DeleteTopic`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DeleteTopic {
-    /// The topic.
     pub id: TopicId,
-    /// Objects of it may be in a tier: the proposer has one. The tombstone then stays until
-    /// [`Command::ConfirmTierDeleted`], as it does where a partition has a head.
+    /// Whether the proposer has a tier, which may hold objects of the topic. The deleted-topic
+    /// marker then stays until [`Command::ConfirmTierDeleted`], as it does if a partition has a
+    /// head.
     pub tiered: bool,
 }
 
 /// See [`Command::CreateGroupsTopic`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CreateGroupsTopic {
-    /// Its id, drawn by the proposer.
+    /// Generated by the proposer.
     pub id: TopicId,
-    /// When, by the proposer's wall clock, in milliseconds since the epoch.
+    /// The proposer's wall clock, in Unix milliseconds.
     pub create_time_ms: i64,
 }
 
 /// See [`Command::AllocateProducerIds`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AllocateProducerIds {
-    /// How many, see [`crate::limits::PRODUCER_ID_BLOCK`].
+    /// See [`crate::limits::PRODUCER_ID_BLOCK`].
     pub count: u32,
 }
 
 /// See [`Command::InitNamedProducer`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct InitNamedProducer {
-    /// Its name.
     pub name: ProducerName,
-    /// When, by the proposer's wall clock, in milliseconds since the epoch. Clusters below feature
-    /// level 3 do not keep it.
+    /// The proposer's wall clock, in Unix milliseconds. Not stored below feature level 3.
     pub time_ms: i64,
 }

@@ -9,7 +9,8 @@ use crate::ids::BrokerId;
 pub struct ElectLeaders {
     /// Applies to all of the partitions.
     pub kind: ElectionKind,
-    /// At most [`crate::limits::MOVES_PER_COMMAND_MAX`]. Those that are gone change nothing.
+    /// At most [`crate::limits::MOVES_PER_COMMAND_MAX`]. Partitions that no longer exist are
+    /// ignored.
     pub partitions: Vec<PartitionKey>,
 }
 

@@ -1,4 +1,4 @@
-//! Commands on their way to others.
+//! Commands encoded for replication.
 
 use bytes::Bytes;
 
@@ -13,11 +13,12 @@ use crate::limits::COMMAND_BYTES_MAX;
 pub struct EncodedCommand(Bytes);
 
 impl EncodedCommand {
-    /// The persisted form of a command.
+    /// Encodes a command.
     ///
     /// # Errors
-    /// If the command is too long or cannot be read back, or if a broker is too old to read it. Even a command that the image
-    /// would reject is in the log first, and stops every broker that cannot read it.
+    /// Fails if the command is too long or cannot be decoded again, or if a broker is too old to
+    /// read it. A command enters the log before the image validates it, and stops every broker that
+    /// cannot read it.
     pub fn of(command: &Command, image: &Image) -> Result<EncodedCommand, Refused> {
         let asked = command.feature_level();
         if !image.supports(asked) {
@@ -30,22 +31,21 @@ impl EncodedCommand {
             refused.unwrap_or_else(|| Refused::Invalid {
                 field: "command",
                 given: error.to_string(),
-                allowed: "give less at once".to_owned(),
+                allowed: "send a smaller request".to_owned(),
             })
         })
     }
 
-    /// The command.
     pub fn decode(&self) -> Result<Command, WireError> {
         decode_command(&self.0)
     }
 
-    /// Takes over what another broker has sent.
+    /// Validates and wraps bytes received from another broker.
     pub fn read(bytes: Bytes) -> Result<EncodedCommand, WireError> {
         if bytes.len() > COMMAND_BYTES_MAX {
             let (len, max) = (bytes.len(), COMMAND_BYTES_MAX);
             return Err(WireError::Malformed(format!(
-                "{len} bytes are more than {max}"
+                "{len} bytes exceed the limit of {max}"
             )));
         }
         decode_command(&bytes)?;

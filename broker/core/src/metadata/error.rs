@@ -1,4 +1,4 @@
-//! Why the metadata or the identity could not be read or written.
+//! Errors of the metadata log and the identity file.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -8,39 +8,34 @@ use super::refused::Refused;
 /// The action of a failed sync.
 const SYNC: &str = "sync";
 
-/// Of a file that replaces another one: until it is there nothing has been written.
+/// The action of creating a replacement file. If it fails, nothing has been written yet.
 pub(super) const CREATE: &str = "create";
 
-/// Why the metadata or the identity could not be read or written.
+/// A failure to read or write the metadata or the identity.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MetadataError {
-    /// The command was refused; nothing has changed.
+    /// The command was rejected and changed nothing.
     #[error(transparent)]
     Refused(#[from] Refused),
-    /// The disk failed. Unless it is full, the backend takes nothing more.
+    /// An I/O error. Unless the disk is full, the backend accepts no more commands.
     #[error("{action} {}: {source}", path.display())]
     Io {
-        /// What was being done.
         action: &'static str,
-        /// On what.
         path: PathBuf,
-        /// Why it failed.
         source: io::Error,
     },
-    /// What was acknowledged cannot be read. The broker must not start with less.
+    /// Acknowledged data cannot be read. The broker must not start without it.
     #[error("{} is damaged at byte {position}: {detail}; {remedy}", path.display())]
     Damaged {
         /// The file, relative to the data directory.
         path: PathBuf,
-        /// Where the damage begins.
+        /// Byte position at which the damage starts.
         position: u64,
-        /// What is wrong there.
         detail: String,
-        /// What to do.
         remedy: &'static str,
     },
-    /// A newer program wrote this.
+    /// The file was written by a newer version.
     #[error(
         "{} was written by a newer version: {what} {found}, this one knows up to {known}; start \
          that version or a newer one",
@@ -49,32 +44,30 @@ pub enum MetadataError {
     Newer {
         /// The file, relative to the data directory.
         path: PathBuf,
-        /// What is newer.
         what: &'static str,
-        /// What stands there.
+        /// The version in the file.
         found: u64,
-        /// What this program knows.
+        /// The highest version that this build supports.
         known: u64,
     },
-    /// New metadata was to be made where there is some.
+    /// Metadata already exists where new metadata was to be created.
     #[error("{} already exists; give an empty data directory", path.display())]
     Exists {
-        /// The file, relative to the data directory.
         path: PathBuf,
     },
-    /// An earlier write of the metadata or the identity failed, and what is on the disk is not known any more.
+    /// An earlier write of the metadata or the identity failed, so the state on disk is unknown.
     #[error("the metadata accepts no changes after an earlier I/O error; restart the broker")]
     Failed,
 }
 
 impl MetadataError {
-    /// Whether the disk is full: the same may succeed once there is space.
+    /// Whether the disk is full, so that a retry may succeed once there is space.
     pub fn is_full(&self) -> bool {
         matches!(self, MetadataError::Io { source, .. } if is_full(source))
     }
 
-    /// Whether what is on the disk is not known any more, so that nothing may be tried again: a later sync may succeed
-    /// without the bytes being there.
+    /// Whether the state on disk is unknown, so that nothing may be retried: a later sync could
+    /// succeed even though the data is lost.
     pub fn is_final(&self) -> bool {
         match self {
             MetadataError::Io { action, source, .. } => match *action {
@@ -87,12 +80,12 @@ impl MetadataError {
         }
     }
 
-    /// For `map_err`: the same for what was being synced, of which no failure is tried again.
+    /// Returns a `map_err` adapter for a failed sync, which is never retried.
     pub(super) fn sync(path: &Path) -> impl FnOnce(io::Error) -> MetadataError + '_ {
         MetadataError::io(SYNC, path)
     }
 
-    /// For `map_err`: names what was being done to which file.
+    /// Returns a `map_err` adapter that records the action and the path.
     pub(crate) fn io<'a>(
         action: &'static str,
         path: &'a Path,

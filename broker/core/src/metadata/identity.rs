@@ -1,9 +1,9 @@
-//! Who a data directory is, and how its broker stopped last time.
+//! The data directory's identity, and how its broker last stopped.
 //!
-//! One small file, `identity`, replaced as a whole by every change: written beside, synced,
-//! renamed, the directory synced. `docs/format/identity.md` has its bytes and the order of things
-//! at start and stop. A failed sync leaves a file of its own, `poisoned`, because a disk that cannot
-//! sync should not be asked to replace its identity.
+//! Every change replaces the small `identity` file atomically: write a temporary file, sync,
+//! rename, sync the directory. `docs/format/identity.md` describes the format and the order of
+//! steps at start and stop. A failed sync is recorded in a separate `poisoned` file, because a disk
+//! that cannot sync should not be trusted to replace the identity.
 
 mod file;
 #[cfg(test)]
@@ -26,34 +26,34 @@ use crate::limits::{
 const FILE: &str = "identity";
 const FILE_NEW: &str = "identity.new";
 const POISONED: &str = "poisoned";
-/// What holds data that only its identity makes sense of.
+/// Directories whose contents cannot be interpreted without the identity.
 const DATA_DIRS: [&str; 3] = ["metadata", "topics", "marks"];
 
 const REMEDY: &str = "the owner of this data is unknown, so the broker does not start: restore \
                       the file from a copy of this data directory, or keep the directory for \
                       rescue and start with an empty one";
 
-/// What opening the data directory found. All but `created` and `clean` is found again at every
-/// start until a registration was confirmed.
+/// The state in which the data directory was found. Except for `created` and `clean`, every start
+/// reports it again until a registration is confirmed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Opened {
     /// The directory was empty.
     pub created: bool,
-    /// The last stop was clean: all was synced and closed.
+    /// The last shutdown was clean: everything was synced and closed.
     pub clean: bool,
-    /// The host has booted since the last confirmed registration, or it is not known whether:
-    /// writes that were not synced may be lost.
+    /// The host has rebooted since the last confirmed registration, or may have. Unsynced writes
+    /// may be lost.
     pub other_boot: bool,
-    /// An earlier run could not sync, and why.
+    /// The reason, if a sync failed in an earlier run.
     pub poisoned: Option<String>,
-    /// The host went down, and synced frames of the journal cannot be read.
+    /// The host crashed, and synced journal frames cannot be read.
     pub journal_damaged: bool,
     /// The wall clock when the identity was last written, in milliseconds since the epoch.
     pub last_wall_ms: Option<i64>,
 }
 
 impl Opened {
-    /// What the disk may have lost, as far as the directory itself tells.
+    /// Returns the writes that the disk may have lost, as far as the directory itself shows.
     pub fn lost_writes(&self) -> LostWrites {
         match self {
             Opened {
@@ -73,35 +73,36 @@ impl Opened {
     }
 }
 
-/// The identity of an open data directory. One owner.
+/// The identity of an open data directory. It has a single owner.
 pub struct Identity {
     disk: Arc<dyn Disk>,
-    /// What the file says.
+    /// The contents of the file.
     state: State,
-    /// The host's boot id of now.
+    /// The host's current boot id.
     boot_id: String,
     opened: Opened,
-    /// A write or sync failed: what the disk holds is not known.
+    /// A write or sync failed, so the state on disk is unknown.
     failed: bool,
 }
 
-/// What the file says.
+/// The contents of the identity file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct State {
     storage: StorageId,
     cluster: Option<ClusterId>,
     broker: Option<BrokerId>,
-    /// The host's when a registration was last confirmed. Empty: never, or not known.
+    /// The host's boot id at the last confirmed registration. Empty if there was none or the id is
+    /// unknown.
     boot_id: String,
-    /// Since the last confirmed one, that one included; oldest first.
+    /// From the last confirmed one onwards, oldest first.
     incarnations: Vec<IncarnationId>,
     last_wall_ms: Option<i64>,
     clean: bool,
 }
 
 impl Identity {
-    /// Reads the identity, or makes one with `fresh` where the directory is empty. `boot_id` is the
-    /// host's of now; empty if it has none.
+    /// Reads the identity, or creates one with the id `fresh` if the directory is empty. `boot_id`
+    /// is the host's current boot id, or empty if it has none.
     pub fn open(
         disk: Arc<dyn Disk>,
         fresh: StorageId,
@@ -110,7 +111,7 @@ impl Identity {
         let boot_id: String = boot_id.chars().take(BOOT_ID_BYTES_MAX / 4).collect();
         let poisoned = read_bounded(disk.as_ref(), POISONED, POISON_REASON_BYTES_MAX)?
             .map(|reason| String::from_utf8_lossy(&reason).into_owned());
-        // A rename that an earlier process did not sync counts once it is durable.
+        // Make durable any rename that an earlier process did not sync, before relying on it.
         disk.sync_dir(Path::new(""))
             .map_err(MetadataError::sync(Path::new("")))?;
         let Some(bytes) = read_bounded(disk.as_ref(), FILE, IDENTITY_BYTES_MAX)? else {
@@ -152,7 +153,7 @@ impl Identity {
             let path = Path::new(dir);
             if disk
                 .exists(path)
-                .map_err(MetadataError::io("look for", path))?
+                .map_err(MetadataError::io("stat", path))?
             {
                 return Err(damaged(
                     0,
@@ -187,8 +188,8 @@ impl Identity {
         })
     }
 
-    /// Looks for lost frames in the journal if the host went down. Must come before the registration, which must come before
-    /// the journal is replayed: afterwards nothing shows that logs have become shorter.
+    /// Checks the journal for lost frames after a host crash. Must run before the registration,
+    /// which must precede the journal replay: afterwards nothing shows that logs have lost records.
     pub fn check_journal(&mut self) -> Result<(), LogError> {
         if self.opened.lost_writes() == LostWrites::Unsynced {
             self.opened.journal_damaged = Journal::has_lost_frames(&*self.disk)?;
@@ -196,7 +197,7 @@ impl Identity {
         Ok(())
     }
 
-    /// What opening found.
+    /// Returns the state in which the directory was found.
     pub fn opened(&self) -> &Opened {
         &self.opened
     }
@@ -206,7 +207,7 @@ impl Identity {
         self.state.cluster
     }
 
-    /// The directory itself.
+    /// Returns the directory's id.
     pub fn storage(&self) -> StorageId {
         self.state.storage
     }
@@ -218,7 +219,7 @@ impl Identity {
             if self
                 .disk
                 .exists(path)
-                .map_err(MetadataError::io("look for", path))?
+                .map_err(MetadataError::io("stat", path))?
             {
                 return Ok(false);
             }
@@ -231,14 +232,14 @@ impl Identity {
         self.state.broker
     }
 
-    /// Every incarnation since the last confirmed one, oldest first, that one included: what
-    /// `RegisterBroker` carries.
+    /// Returns all incarnations from the last confirmed one onwards, oldest first, as sent in
+    /// `RegisterBroker`.
     pub fn incarnations(&self) -> &[IncarnationId] {
         &self.state.incarnations
     }
 
-    /// Makes the directory the cluster's, durably, before `FormCluster` is proposed. The same
-    /// cluster again changes nothing; another is refused.
+    /// Durably binds the directory to a cluster, before `FormCluster` is proposed. Idempotent; a
+    /// different cluster is rejected.
     pub fn form(&mut self, cluster: ClusterId) -> Result<(), MetadataError> {
         match self.state.cluster {
             Some(present) if present == cluster => Ok(()),
@@ -250,8 +251,9 @@ impl Identity {
         }
     }
 
-    /// Records the id that a cluster of several has given this broker, durably. Must come after the quorum's files are made,
-    /// and before the broker says anything in the quorum: a voter has to come back without asking for its id.
+    /// Durably records the broker id assigned by a multi-broker cluster. Must run after the
+    /// quorum's files are created and before the broker sends any Raft message, because a voter
+    /// must be able to restart without requesting its id.
     pub fn joined(&mut self, broker: BrokerId) -> Result<(), MetadataError> {
         self.replace(State {
             broker: Some(broker),
@@ -259,12 +261,13 @@ impl Identity {
         })
     }
 
-    /// Records a new incarnation, durably: before each registration, and once a minute before
-    /// `ConfirmIncarnation`. Takes the clean-stop marker away, so that it comes before the first
+    /// Durably records a new incarnation, before each registration and once a minute before
+    /// `ConfirmIncarnation`. It clears the clean-shutdown marker, so it must precede the first
     /// append.
     ///
     /// # Errors
-    /// [`MetadataError::Failed`] once anything of the identity could not be written or synced, unless the disk was full.
+    /// [`MetadataError::Failed`] after any failed write or sync of the identity, unless the disk
+    /// was full.
     pub fn begin_incarnation(
         &mut self,
         incarnation: IncarnationId,
@@ -272,8 +275,9 @@ impl Identity {
     ) -> Result<(), MetadataError> {
         let mut state = self.state.clone();
         if state.incarnations.len() >= INCARNATIONS_MAX {
-            // The metadata has one from just before the quorum was lost, or one of the newest. Were it the one that goes, the
-            // disk would count as rolled back, which is safe.
+            // The metadata holds either one from just before the quorum was lost or one of the
+            // newest. If it held the one dropped here, the disk would count as rolled back, which
+            // is safe.
             state.incarnations.remove(INCARNATIONS_MAX / 2);
         }
         state.incarnations.push(incarnation);
@@ -282,14 +286,15 @@ impl Identity {
         self.replace(state)
     }
 
-    /// The metadata has that incarnation for this broker's last, durably: forgets those before it, of which starts that
-    /// fail later on would come to have too many. What opening found stays.
+    /// Drops the incarnations before one that the metadata has durably recorded, so that repeated
+    /// failed starts do not accumulate them. The startup state is kept.
     ///
     /// # Errors
     /// As [`Identity::begin_incarnation`].
     pub fn registered(&mut self, incarnation: IncarnationId) -> Result<(), MetadataError> {
         let before = self.begun_before(incarnation);
-        // After a start that went well there is that one alone, and it goes with the confirmation.
+        // After a successful start there is only one earlier incarnation, and the confirmation
+        // drops it.
         if before <= 1 {
             return Ok(());
         }
@@ -298,26 +303,26 @@ impl Identity {
         self.replace(state)
     }
 
-    /// How many incarnations are on record from before that one.
+    /// Returns the number of recorded incarnations before this one.
     fn begun_before(&self, incarnation: IncarnationId) -> usize {
         let mut begun = self.state.incarnations.iter();
         let before = begun.position(|id| *id == incarnation);
-        before.expect("only what was begun is confirmed")
+        before.expect("only recorded incarnations are confirmed")
     }
 
-    /// The metadata has accepted that incarnation as this broker's: forgets those before it, and
-    /// what opening found, the recorded boot id and the poison marker included. So everything that
-    /// follows from what opening found must be done before.
+    /// Completes a registration that the metadata has accepted. Drops earlier incarnations and the
+    /// evidence behind the startup state, including the old boot id and the poison marker. The
+    /// caller must have acted on the startup state before.
     ///
     /// # Errors
-    /// [`MetadataError::Damaged`] if the directory is another broker's.
+    /// [`MetadataError::Damaged`] if the directory belongs to another broker.
     pub fn confirm(
         &mut self,
         incarnation: IncarnationId,
         broker: BrokerId,
     ) -> Result<(), MetadataError> {
         if let Some(recorded) = self.state.broker.filter(|recorded| *recorded != broker) {
-            let detail = format!("it says broker {recorded}, the metadata broker {broker}");
+            let detail = format!("the file names broker {recorded}, but the metadata names broker {broker}");
             return Err(damaged(0, detail));
         }
         let mut state = self.state.clone();
@@ -329,7 +334,7 @@ impl Identity {
         self.note(removed)
     }
 
-    /// The last act of a clean stop, after all logs were synced and closed.
+    /// Marks a clean shutdown. Call it last, after all logs are synced and closed.
     pub fn mark_clean(&mut self, wall_ms: i64) -> Result<(), MetadataError> {
         let last_wall_ms = Some(wall_ms);
         self.replace(State {
@@ -339,14 +344,14 @@ impl Identity {
         })
     }
 
-    /// Leaves the marker that a sync has failed. Best effort, from any thread; the first reason
-    /// stays.
+    /// Writes the marker for a failed sync. Best effort, callable from any thread. The first reason
+    /// is kept.
     pub fn poison(disk: &dyn Disk, reason: &str) -> Result<(), MetadataError> {
         let (path, root) = (Path::new(POISONED), Path::new(""));
         let file = disk
             .open(path, true)
             .map_err(MetadataError::io("create", path))?;
-        if file.len().map_err(MetadataError::io("look at", path))? == 0 {
+        if file.len().map_err(MetadataError::io("stat", path))? == 0 {
             let reason = reason.as_bytes();
             let reason = reason.get(..POISON_REASON_BYTES_MAX).unwrap_or(reason);
             file.write_at(&[reason], 0)
@@ -366,7 +371,7 @@ impl Identity {
         Ok(())
     }
 
-    /// Nothing is written any more once something failed for good.
+    /// Blocks all further writes if `result` is a fatal error.
     fn note(&mut self, result: Result<(), MetadataError>) -> Result<(), MetadataError> {
         self.failed |= result.as_ref().is_err_and(MetadataError::is_final);
         result
@@ -393,7 +398,7 @@ fn remove_poison(disk: &dyn Disk) -> Result<(), MetadataError> {
     let (path, root) = (Path::new(POISONED), Path::new(""));
     if !disk
         .exists(path)
-        .map_err(MetadataError::io("look for", path))?
+        .map_err(MetadataError::io("stat", path))?
     {
         return Ok(());
     }
@@ -402,7 +407,7 @@ fn remove_poison(disk: &dyn Disk) -> Result<(), MetadataError> {
     disk.sync_dir(root).map_err(MetadataError::sync(root))
 }
 
-/// A small file's contents; `None` if it is not there.
+/// Reads a small file, or returns `None` if it does not exist.
 fn read_bounded(
     disk: &dyn Disk,
     path: &'static str,
@@ -411,7 +416,7 @@ fn read_bounded(
     let path = Path::new(path);
     if !disk
         .exists(path)
-        .map_err(MetadataError::io("look for", path))?
+        .map_err(MetadataError::io("stat", path))?
     {
         return Ok(None);
     }

@@ -1,4 +1,4 @@
-//! The whole state of the cluster's metadata, and how commands change it.
+//! The metadata image: the cluster's complete metadata, and how commands change it.
 
 mod assignments;
 mod brokers;
@@ -40,29 +40,29 @@ use super::topic_config::EffectiveConfig;
 use crate::ids::{BrokerId, PartitionIdx, ProducerId, Revision, StorageId, TopicId};
 use crate::names::{ProducerName, TopicName};
 
-/// The cluster's metadata after some number of commands. A function of those commands and nothing
-/// else, so that every broker that has applied the same ones holds the same bytes. Cheap to clone:
-/// what is large is shared.
+/// The cluster's metadata after a sequence of commands. It depends only on those commands, so all
+/// brokers that have applied the same ones hold identical images. Cheap to clone, because large
+/// parts are shared.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Image {
     pub(super) revision: Revision,
     pub(super) feature_level: u32,
     pub(super) cluster: Option<Cluster>,
     pub(super) brokers: BTreeMap<BrokerId, Broker>,
-    /// Brokers that have left for good, by their data directories.
+    /// Permanently removed brokers, by data directory.
     pub(super) retired: BTreeMap<StorageId, BrokerId>,
     pub(super) topics: BTreeMap<TopicName, Arc<Topic>>,
-    /// Apart from `topics`, so that nobody meets it who did not ask for it.
+    /// Kept out of `topics`, so that lookups by name and listings do not return it.
     pub(super) groups_topic: Option<Arc<Topic>>,
     pub(super) topic_defaults: Option<TopicDefaults>,
-    /// `topics` by id.
+    /// Index of `topics` by id.
     pub(super) names: BTreeMap<TopicId, TopicName>,
     pub(super) tombstones: BTreeMap<TopicId, Tombstone>,
     pub(super) named_producers: Arc<BTreeMap<ProducerName, NamedProducer>>,
     pub(super) next_broker: BrokerId,
     pub(super) next_producer: ProducerId,
-    /// New partitions begin with this leadership: it is above those of deleted topics, for clients that know a topic by its
-    /// name alone take lower ones for old news.
+    /// The initial leader epoch of new partitions. It exceeds the epochs of deleted topics, because
+    /// clients that identify a topic by name treat a lower epoch as stale.
     pub(super) first_leader_epoch: LeaderEpoch,
     pub(super) restored_from: Option<RestoredFrom>,
     pub(super) disruption_token: Option<DisruptionToken>,
@@ -92,8 +92,8 @@ impl Default for Image {
 }
 
 impl Image {
-    /// Judges a command and, if it is accepted, applies it; the revision rises by one unless all was
-    /// so already. A refused command changes nothing.
+    /// Validates a command and applies it. The revision increases by one if anything changed. A
+    /// rejected command changes nothing.
     pub fn apply(&mut self, command: &Command) -> Result<Applied, Refused> {
         if self.cluster.is_none() && !matches!(command, Command::FormCluster(_)) {
             return Err(Refused::NotFormed);
@@ -150,12 +150,12 @@ impl Image {
         Ok(applied)
     }
 
-    /// How many commands have changed something.
+    /// Returns the number of commands that have changed the image.
     pub fn revision(&self) -> Revision {
         self.revision
     }
 
-    /// Level of formats and commands in use.
+    /// Returns the feature level of the formats and commands in use.
     pub fn feature_level(&self) -> u32 {
         self.feature_level
     }
@@ -171,7 +171,8 @@ impl Image {
         self.feature_level >= level || self.brokers().all(|it| it.feature_level_max >= level)
     }
 
-    /// Whether every broker of this feature level can read a name. No topic has a name that fails this.
+    /// Whether all brokers at the current feature level can read this name. Holds for every
+    /// existing topic.
     pub fn can_store(&self, name: &TopicName) -> bool {
         !name.is_long() || self.feature_level >= KAFKA_LEVEL
     }
@@ -186,17 +187,16 @@ impl Image {
         self.restored_from
     }
 
-    /// A broker by id.
     pub fn broker(&self, id: BrokerId) -> Option<&Broker> {
         self.brokers.get(&id)
     }
 
-    /// The broker that a data directory was, if that was retired.
+    /// Returns the retired broker that owned a data directory, if any.
     pub fn retired(&self, storage: StorageId) -> Option<BrokerId> {
         self.retired.get(&storage).copied()
     }
 
-    /// Whether an id was assigned, or skipped by a recovery, and belongs to no broker any more.
+    /// Whether an id was assigned, or skipped by a recovery, and no longer belongs to a broker.
     pub fn is_retired(&self, id: BrokerId) -> bool {
         id < self.next_broker && !self.brokers.contains_key(&id)
     }
@@ -211,17 +211,16 @@ impl Image {
         self.retired.keys().copied()
     }
 
-    /// All brokers, by id. Those that were retired are none any more.
+    /// Returns all brokers in id order, excluding retired ones.
     pub fn brokers(&self) -> impl Iterator<Item = &Broker> {
         self.brokers.values()
     }
 
-    /// A topic by name.
     pub fn topic(&self, name: &TopicName) -> Option<&Topic> {
         self.topics.get(name).map(Arc::as_ref)
     }
 
-    /// A topic by id, that of the groups as well.
+    /// Looks up a topic by id, including the groups topic.
     pub fn topic_by_id(&self, id: TopicId) -> Option<&Topic> {
         match self.names.get(&id) {
             Some(name) => self.topic(name),
@@ -229,23 +228,23 @@ impl Image {
         }
     }
 
-    /// A partition by the log engine's key.
+    /// Looks up a partition by its storage key.
     pub fn partition(&self, key: PartitionKey) -> Option<&Partition> {
         let topic = self.topic_by_id(TopicId(key.topic))?;
         topic.partitions.get(key.index as usize)
     }
 
-    /// The topics that users have created, by name.
+    /// Returns the user topics in name order.
     pub fn topics(&self) -> impl Iterator<Item = &Topic> {
         self.topics.values().map(Arc::as_ref)
     }
 
-    /// Every topic that has partitions: those of users, then that of the groups.
+    /// Returns the user topics, followed by the groups topic.
     pub fn all_topics(&self) -> impl Iterator<Item = &Topic> {
         self.topics().chain(self.groups_topic.as_deref())
     }
 
-    /// Every partition, with the log engine's key.
+    /// Returns every partition with its storage key.
     pub fn all_partitions(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
         self.all_topics().flat_map(|topic| {
             let numbered = (0..).zip(&topic.partitions);
@@ -253,12 +252,13 @@ impl Image {
         })
     }
 
-    /// What holds for topics that do not say; `None` if each broker goes by its own settings.
+    /// Returns the cluster-wide topic defaults, or `None` if each broker uses its own.
     pub fn topic_defaults(&self) -> Option<&TopicDefaults> {
         self.topic_defaults.as_ref()
     }
 
-    /// Settings in force of a topic. `own` are a broker's defaults, which count where the cluster keeps none.
+    /// Returns a topic's effective settings. `broker_defaults` apply where the cluster has no
+    /// defaults.
     pub fn effective(&self, topic: &Topic, own: &EffectiveConfig) -> EffectiveConfig {
         EffectiveConfig {
             min_in_sync_replicas: topic.min_in_sync(),
@@ -266,7 +266,8 @@ impl Image {
         }
     }
 
-    /// The settings of a topic that sets none: the cluster's defaults, or else the broker's `own`.
+    /// Returns the settings of a topic without overrides: the cluster's defaults, or else
+    /// `broker_defaults`.
     pub fn default_config(&self, own: &EffectiveConfig) -> EffectiveConfig {
         match &self.topic_defaults {
             Some(defaults) => defaults.config.effective(own),
@@ -274,15 +275,15 @@ impl Image {
         }
     }
 
-    /// Deleted topics whose replicas and objects are not all known to be gone, by id.
+    /// Returns the deleted topics whose replicas or objects may still exist, in id order.
     pub fn tombstones(&self) -> impl Iterator<Item = (TopicId, &Tombstone)> {
         self.tombstones
             .iter()
             .map(|(id, tombstone)| (*id, tombstone))
     }
 
-    /// An image with the cluster and one topic of a user and nothing else: what a bucket keeps of each topic. No partition
-    /// has a replica in it, because it has no brokers.
+    /// Returns an image with only the cluster and one user topic, as stored in the bucket for each
+    /// topic. It has no brokers, so its partitions have no replicas.
     pub fn with_topic_alone(&self, id: TopicId) -> Image {
         let mut image = Image {
             revision: self.revision,
@@ -319,7 +320,7 @@ impl Image {
 
     fn partition_mut(&mut self, key: PartitionKey) -> Option<&mut Partition> {
         let topic = self.topic_mut(TopicId(key.topic))?;
-        // Looked up first: nothing is copied for a partition that is not there.
+        // Check first, to avoid copying the topic for a partition that does not exist.
         topic.partitions.get(key.index as usize)?;
         Arc::make_mut(topic).partitions.get_mut(key.index as usize)
     }
@@ -327,14 +328,14 @@ impl Image {
     fn check_feature_level(&self, command: &Command) -> Result<(), Refused> {
         let (needed, present) = (command.feature_level(), self.feature_level);
         match command {
-            // What reaches a level does not need it.
+            // Raising the level does not require the new level.
             Command::RaiseFeatureLevel { .. } => Ok(()),
             _ if needed > present => Err(Refused::FeatureLevel { needed, present }),
             _ => Ok(()),
         }
     }
 
-    /// It never goes back: what was accepted at a level stays in the image.
+    /// The level never decreases, because state accepted at a level stays in the image.
     fn raise_feature_level(&mut self, level: u32) -> Result<Applied, Refused> {
         if level <= self.feature_level {
             return Ok(Applied::Nothing);

@@ -2,21 +2,21 @@
 
 use std::fmt;
 
-/// The reason why a live broker should not lead. The broker reports it itself, see [`crate::monitor`].
+/// The reason a live broker should not lead. The broker reports it itself, see [`crate::monitor`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Impairment {
-    /// The disk guard refuses new records.
+    /// The disk guard rejects new records.
     DiskFull,
-    /// A write or an fsync does not return.
+    /// A write or an fsync hangs.
     DiskStalled,
-    /// Its records do not reach its followers.
+    /// The broker's records do not reach its followers.
     Replication,
-    /// The fault has ended. The broker may be in sync, but does not get its leaderships back yet.
+    /// The fault has ended. The broker may join ISRs, but does not get its leaderships back yet.
     Recovering,
 }
 
 impl Impairment {
-    /// Whether the fault still lasts.
+    /// Whether the fault is still ongoing.
     pub fn is_active(self) -> bool {
         self != Impairment::Recovering
     }

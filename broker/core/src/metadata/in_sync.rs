@@ -1,4 +1,4 @@
-//! Changes of in-sync sets, as leaders ask for them.
+//! ISR changes requested by partition leaders.
 
 use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
@@ -8,74 +8,70 @@ use crate::ids::{BrokerId, Peer};
 /// See [`super::Command::ChangeInSync`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ChangeInSync {
-    /// Who leads the partitions.
+    /// The leader of the partitions.
     pub broker: BrokerId,
-    /// At most [`crate::limits::IN_SYNC_CHANGES_PER_COMMAND_MAX`]; each is judged alone, in this order.
+    /// At most [`crate::limits::IN_SYNC_CHANGES_PER_COMMAND_MAX`]. Each is validated separately, in
+    /// order.
     pub changes: Vec<InSyncChange>,
 }
 
-/// A new in-sync set of one partition.
+/// A proposed ISR for one partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct InSyncChange {
-    /// The partition.
     pub partition: PartitionKey,
-    /// The leadership that asks.
+    /// The proposing leader's epoch.
     pub leader_epoch: LeaderEpoch,
-    /// The partition epoch after which it asks.
+    /// The partition epoch that the proposal is based on.
     pub partition_epoch: u32,
-    /// The members beside the leader.
+    /// The ISR members other than the leader.
     pub in_sync: Vec<Peer>,
-    /// In place of new members: the leader lacks records that this follower holds. It leaves the ISR and does not stay
-    /// eligible. The follower leads unless another replica is in sync or eligible.
+    /// If set, the leader resigns instead, because it lacks records that this follower holds. It
+    /// leaves the ISR and does not stay eligible. The follower leads unless another replica is in
+    /// sync or eligible.
     pub resigns_for: Option<Peer>,
 }
 
-/// What became of the changes of one command.
+/// The results of one command's ISR changes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct JudgedInSync {
-    /// Whose in-sync set is the new one, in the order of the command.
+    /// Partitions whose change was applied, in command order.
     pub changed: Vec<PartitionKey>,
-    /// Whose in-sync set is as it was, and why.
+    /// Partitions whose change was rejected, with the reason.
     pub refused: Vec<(PartitionKey, InSyncRefused)>,
 }
 
-/// Why an in-sync set was not changed. The others of its command are judged all the same.
+/// The reason an ISR change was rejected. It does not affect the command's other changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum InSyncRefused {
-    /// There is no such partition (any more).
+    /// The partition does not exist.
     #[error("the topic is gone")]
     TopicGone,
-    /// Another broker leads the partition, or nobody does.
+    /// The broker is not the partition's leader.
     #[error("the broker does not lead the partition")]
     NotLeader,
-    /// The change is of another leadership than the present one.
+    /// The change has a stale leader epoch.
     #[error("the leader epoch is {current}", current = current.0)]
     StaleLeaderEpoch {
-        /// The partition's.
         current: LeaderEpoch,
     },
-    /// The partition has changed since the leader has looked.
-    #[error("the partition epoch is {current}; look again, then ask again")]
+    /// The partition changed after the leader read it.
+    #[error("the partition epoch is {current}; refresh the metadata and retry")]
     StalePartitionEpoch {
-        /// The partition's.
         current: u32,
     },
-    /// A member holds no replica.
+    /// A proposed member holds no replica.
     #[error("broker {broker} holds no replica")]
     NotReplica {
-        /// Which.
         broker: BrokerId,
     },
-    /// A member is fenced, or has registered again since: what it had stored then counts for nothing.
+    /// A proposed member is fenced or has re-registered, which invalidates its earlier progress.
     #[error("broker {broker} is fenced or has started again")]
     NotLive {
-        /// Which.
         broker: BrokerId,
     },
-    /// A member's replica is offline.
+    /// A proposed member's replica is offline.
     #[error("the replica on broker {broker} is offline")]
     Offline {
-        /// Which.
         broker: BrokerId,
     },
 }

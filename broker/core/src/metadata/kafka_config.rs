@@ -77,7 +77,6 @@ impl KafkaValues {
         values.map(KafkaValues)
     }
 
-    /// The keys and their values.
     pub fn iter(&self) -> impl Iterator<Item = (&'static str, &str)> {
         self.0.iter().map(|(name, value)| (*name, &**value))
     }
@@ -270,7 +269,7 @@ fn split(items: &str) -> impl Iterator<Item = &str> {
     items.trim_end_matches(',').split(',')
 }
 
-/// The native number for a normalized value. Retention is never shortened.
+/// Returns the native number for a normalized value. Retention is never shortened.
 fn clamp(setting: &Setting, value: &str) -> i64 {
     let (least, most, _) = allowed(setting, u32::MAX);
     match (setting.form, value.parse::<u64>()) {

@@ -1,4 +1,4 @@
-//! Metadata of a broker that is alone: its image, on top of a log on its own disk.
+//! The metadata of a standalone broker: an image backed by a local log.
 
 #[cfg(test)]
 mod tests;
@@ -17,20 +17,20 @@ use super::log::{Contents, Entry, EntryLog, Format, MetadataReport, newer, unrea
 use super::refused::Refused;
 use super::wire::{WireError, decode_command, decode_image, encode_command, encode_image};
 
-/// The metadata of a broker that is alone. One thread owns it.
+/// The metadata backend of a standalone broker. Owned by one thread.
 pub struct LocalBackend {
-    /// What was accepted, as entries behind an image.
+    /// A snapshot, followed by the accepted commands.
     log: EntryLog,
-    /// What the log leads to.
+    /// The result of replaying the log.
     image: Arc<Image>,
 }
 
 impl LocalBackend {
-    /// Reads the metadata, or makes a new one where there is none.
+    /// Reads the metadata, or creates it if there is none.
     ///
     /// # Errors
-    /// [`MetadataError::Damaged`] where something that was acknowledged cannot be read: the broker
-    /// must not start with less.
+    /// [`MetadataError::Damaged`] if acknowledged data cannot be read. The broker must not start
+    /// without it.
     pub fn open(disk: Arc<dyn Disk>) -> Result<LocalBackend, MetadataError> {
         match EntryLog::open(disk.clone(), replay)? {
             Some((log, image)) => Ok(LocalBackend {
@@ -41,12 +41,12 @@ impl LocalBackend {
         }
     }
 
-    /// Makes new metadata that begins with `image`, such as [`Image::restored`] makes. Everything
-    /// else that belongs to the image may be there already and should be: this is the last step of
-    /// a restore, without which [`LocalBackend::open`] refuses a directory with partitions in it.
+    /// Creates metadata that starts with `image`, such as one from [`Image::restored`]. This is the
+    /// last step of a restore, so the image's partitions should already be on disk. Without it,
+    /// [`LocalBackend::open`] rejects a directory that contains partitions.
     ///
     /// # Errors
-    /// [`MetadataError::Exists`] where there is metadata, be it half made.
+    /// [`MetadataError::Exists`] if there is metadata, even if incomplete.
     pub fn create_with(disk: Arc<dyn Disk>, image: Image) -> Result<LocalBackend, MetadataError> {
         EntryLog::check_absent(disk.as_ref())?;
         LocalBackend::create(disk, image)
@@ -65,17 +65,17 @@ impl LocalBackend {
         })
     }
 
-    /// The log and the image, for the quorum of several brokers that goes on with them.
+    /// Returns the log and the image, for conversion to a multi-broker quorum.
     pub(crate) fn parts(&mut self) -> (&mut EntryLog, &Image) {
         (&mut self.log, &self.image)
     }
 
-    /// What opening found.
+    /// Returns the recovery report from opening the log.
     pub fn report(&self) -> &MetadataReport {
         &self.log.report
     }
 
-    /// The metadata after everything that was accepted.
+    /// Returns the image with all accepted commands applied.
     pub fn image(&self) -> &Arc<Image> {
         &self.image
     }
@@ -83,14 +83,13 @@ impl LocalBackend {
     /// Proposes one command. When this returns `Ok` it is durable.
     pub fn propose<C: Answered>(&mut self, command: C) -> Result<C::Answer, MetadataError> {
         let mut judged = self.propose_all(&[command.into()])?;
-        let applied = judged.pop().expect("each command is judged")?;
+        let applied = judged.pop().expect("one result per command")?;
         Ok(C::answer(applied))
     }
 
-    /// Proposes commands in order, each judged alone, with one sync for all. When this returns
-    /// `Ok`, those that were accepted are durable. After an error none counts as accepted, but
-    /// whether they were is only known after the next open; unless the disk was full the backend
-    /// takes nothing more.
+    /// Proposes commands in order, validating each separately, with one sync for all. On `Ok`, the
+    /// accepted ones are durable. After an error none counts as accepted, though the next open may
+    /// find them. The backend then accepts no more commands, unless the disk was full.
     pub fn propose_all(
         &mut self,
         commands: &[Command],
@@ -135,7 +134,7 @@ impl fmt::Debug for LocalBackend {
     }
 }
 
-/// The image that a log leads to.
+/// Replays a log into an image.
 fn replay(log: &Contents<'_>) -> Result<Image, MetadataError> {
     if log.format != Format::Alone {
         return Err(unreadable("it is the log of several brokers"));

@@ -1,8 +1,8 @@
-//! The log: a snapshot, and entries after it.
+//! The metadata log: a snapshot followed by entries.
 //!
-//! It knows bytes, numbers and positions, and nothing of what they mean. An entry is acknowledged
-//! only after the log and the mark behind the entry were synced, so that everything that was
-//! acknowledged lies below the mark. `docs/format/metadata.md` has the bytes and the commit points.
+//! It treats their contents as opaque bytes. An entry is acknowledged only after both the log and a
+//! sync mark past the entry are synced, so all acknowledged data lies below the mark.
+//! `docs/format/metadata.md` describes the format and the commit points.
 
 mod frame;
 mod mark;
@@ -32,27 +32,27 @@ use crate::metadata::error::{MetadataError, is_full};
 const DIR: &str = "metadata";
 pub(super) const LOG_NEW: &str = "metadata/log.new";
 pub(super) const MARK: &str = "metadata/mark";
-/// What is made after the metadata only: where it is, metadata was.
+/// Directories that are created only after the metadata, so their presence proves that it existed.
 const DATA_DIRS: [&str; 2] = ["topics", "marks"];
 
-/// What opening the metadata found.
+/// The recovery report from opening the metadata log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct MetadataReport {
     /// There was no metadata: this is a new data directory.
     pub created: bool,
-    /// Commands that were applied on top of the image.
+    /// Number of commands replayed on top of the snapshot.
     pub replayed: u64,
-    /// Bytes above the mark that were no whole command and were cut: a write that was never
-    /// acknowledged.
+    /// Bytes truncated above the sync mark: an incomplete write that was never acknowledged.
     pub cut_bytes: u64,
-    /// Of these, bytes that were not zero.
+    /// The truncated bytes that were not zero.
     pub cut_nonzero_bytes: u64,
-    /// One of the mark's two slots could not be read; the other counted.
+    /// One of the mark's two slots was unreadable, and the other was used.
     pub mark_slot_lost: bool,
 }
 
 impl Format {
-    /// Whose metadata is there; `None` if there is none, or if opening it will say what is wrong.
+    /// Returns the format of the metadata on `disk`, or `None` if it is missing or unreadable.
+    /// Opening the log reports the details.
     pub fn of_disk(disk: &dyn Disk) -> Option<Format> {
         let file = disk.open(Path::new(LOG), false).ok()?;
         let mut header = [0; FILE_HEADER_BYTES];
@@ -62,31 +62,31 @@ impl Format {
     }
 }
 
-/// A log that takes entries.
+/// An open, appendable metadata log.
 pub(crate) struct EntryLog {
     format: Format,
     disk: Arc<dyn Disk>,
     file: Arc<dyn DiskFile>,
     mark: MarkFile,
-    /// Rises each time that the log is rewritten.
+    /// Incremented each time the log is rewritten.
     pub(crate) generation: u64,
-    /// Where the entries begin.
+    /// File position of the first entry.
     snapshot_end: u64,
-    /// Where each entry ends.
+    /// End position of each entry.
     ends: Vec<u64>,
-    /// A new snapshot is due once the entries take more bytes than this.
+    /// Compaction is due once the entries exceed this size.
     pub(crate) compact_bytes: u64,
-    /// A write or sync failed: what the disk holds is not known.
+    /// A write or sync failed, so the state on disk is unknown.
     failed: bool,
     pub(crate) report: MetadataReport,
 }
 
 impl EntryLog {
-    /// Opens the log; `None` where there never was one. `replay` makes what the log holds into
-    /// what it means: nothing is cut or repaired before it has understood everything.
+    /// Opens the log, or returns `None` if none was ever created. Nothing is truncated or repaired
+    /// until `replay` has decoded the contents successfully.
     ///
     /// # Errors
-    /// [`MetadataError::Damaged`] where something that was acknowledged cannot be read.
+    /// [`MetadataError::Damaged`] if acknowledged data cannot be read.
     pub(crate) fn open<T>(
         disk: Arc<dyn Disk>,
         replay: impl FnOnce(&Contents<'_>) -> Result<T, MetadataError>,
@@ -105,7 +105,7 @@ impl EntryLog {
         let (mark, state) = MarkFile::open(disk.as_ref(), Path::new(MARK))?;
         match state {
             MarkState::None if !has_log => Ok(None),
-            // The log comes after the first mark: the stop came in between.
+            // The first mark is written before the log, and the process stopped in between.
             MarkState::Some { mark: first, .. } if !has_log && first.generation == 0 => Ok(None),
             MarkState::None => {
                 let detail = "neither slot of the sync mark can be read";
@@ -118,7 +118,7 @@ impl EntryLog {
         }
     }
 
-    /// Refuses a data directory in which there is a log, be it half made.
+    /// Fails if the data directory has a log, even an incomplete one.
     pub(crate) fn check_absent(disk: &dyn Disk) -> Result<(), MetadataError> {
         for path in [LOG, MARK] {
             if exists(disk, path)? {
@@ -128,7 +128,7 @@ impl EntryLog {
         Ok(())
     }
 
-    /// Makes a log that begins with a snapshot, where [`EntryLog::open`] finds none.
+    /// Creates a log that starts with a snapshot. Call it only if [`EntryLog::open`] finds none.
     pub(crate) fn create(
         disk: Arc<dyn Disk>,
         format: Format,
@@ -168,13 +168,13 @@ impl EntryLog {
         replay: impl FnOnce(&Contents<'_>) -> Result<T, MetadataError>,
     ) -> Result<(EntryLog, T), MetadataError> {
         let path = Path::new(LOG);
-        // A stop between the renaming of a new log and the sync of its directory.
+        // The process may have stopped between renaming a new log and syncing its directory.
         disk.sync_dir(Path::new(DIR))
             .map_err(MetadataError::io("sync", Path::new(DIR)))?;
         let file = disk
             .open(path, false)
             .map_err(MetadataError::io("open", path))?;
-        // What an earlier process wrote and did not sync counts once it is on the medium.
+        // Make an earlier process's unsynced writes durable before relying on them.
         file.sync().map_err(MetadataError::io("sync", path))?;
         let bytes = read_all(file.as_ref(), path)?;
         let marked = Marked {
@@ -218,7 +218,7 @@ impl EntryLog {
         Ok((log, replayed))
     }
 
-    /// Whether the log takes nothing more, because an earlier write or sync failed.
+    /// Whether an earlier write or sync failed, so that the log accepts no more writes.
     pub(crate) fn has_failed(&self) -> bool {
         self.failed
     }
@@ -230,26 +230,26 @@ impl EntryLog {
         }
     }
 
-    /// Where the next entry goes.
+    /// Returns the file position of the next entry.
     fn end(&self) -> u64 {
         self.ends.last().copied().unwrap_or(self.snapshot_end)
     }
 
-    /// Appends entries with one sync for all; the number of each is one more than that of the one
-    /// before. When this returns `Ok` they are durable. After an error whether they are is only
-    /// known after the next open; unless the disk was full the log takes nothing more.
+    /// Appends consecutively numbered entries with one sync. On `Ok` they are durable. After an
+    /// error, only the next open shows whether they are, and the log accepts no more writes unless
+    /// the disk was full.
     pub(crate) fn append(&mut self, entries: &[(u64, Vec<u8>)]) -> Result<(), MetadataError> {
         self.check_usable()?;
         let (mut frames, start) = (Vec::new(), self.end());
         let ends = push_entries(&mut frames, start, entries);
         let path = Path::new(LOG);
         if let Err(error) = self.file.write_at(&[&frames], start) {
-            // Part of it may be there; on a full disk it can be taken back.
+            // The write may be partial. If the disk is merely full, it can be rolled back.
             let taken_back = || self.file.truncate(start).and_then(|()| self.file.sync());
             self.failed = !is_full(&error) || taken_back().is_err();
             return Err(MetadataError::io("write", path)(error));
         }
-        // Nothing is tried again: a later sync may succeed without the bytes being there.
+        // Never retry: a later sync could succeed even though the data is lost.
         self.failed = true;
         self.file.sync().map_err(MetadataError::io("sync", path))?;
         self.mark
@@ -259,8 +259,8 @@ impl EntryLog {
         Ok(())
     }
 
-    /// Takes all entries away but the first `kept`. When this returns `Ok` they are gone for good: the mark goes back first,
-    /// as nothing below it may be missing.
+    /// Durably removes all entries except the first `kept`. The mark moves back first, because
+    /// nothing below it may be missing.
     pub(crate) fn truncate(&mut self, kept: usize) -> Result<(), MetadataError> {
         self.check_usable()?;
         self.ends.truncate(kept);
@@ -274,13 +274,13 @@ impl EntryLog {
         Ok(())
     }
 
-    /// Whether the entries are so long that a snapshot should take their place.
+    /// Whether the entries are large enough to be replaced by a snapshot.
     pub(crate) fn is_long(&self) -> bool {
         self.end() - self.snapshot_end > self.compact_bytes
     }
 
-    /// Puts a snapshot in the place of everything before it, and `entries` behind it; `false` if the
-    /// disk is full. Appended entries stay durable in any case. After an error the log takes nothing more.
+    /// Replaces the log with a snapshot followed by `entries`. Returns `false` if the disk is full.
+    /// Appended entries stay durable either way. After an error the log accepts no more writes.
     pub(crate) fn compact(
         &mut self,
         number: u64,
@@ -301,8 +301,8 @@ impl EntryLog {
         }
     }
 
-    /// Puts a log of a snapshot and entries in the place of this one. Unless the log has failed since, nothing has changed
-    /// after an error.
+    /// Atomically replaces the log with a snapshot and entries. After an error nothing has changed,
+    /// unless the log is marked as failed.
     pub(crate) fn replace(
         &mut self,
         format: Format,
@@ -315,7 +315,7 @@ impl EntryLog {
         let snapshot_end = new.len() as u64;
         let ends = push_entries(&mut new, 0, entries);
         let (file, end) = write_new(self.disk.as_ref(), &new)?;
-        // From the renaming on the present log must not be written to any more.
+        // Once the rename starts, the old file must not be written again.
         self.failed = true;
         put_in_place(self.disk.as_ref(), file.as_ref())?;
         self.file = file;
@@ -330,12 +330,13 @@ impl EntryLog {
     }
 }
 
-/// Adds a frame for each entry to `bytes`, which begin at `start` of the file; where each ends there.
+/// Appends a frame per entry to `bytes`, which start at file position `start`. Returns each frame's
+/// end position.
 fn push_entries(bytes: &mut Vec<u8>, start: u64, entries: &[(u64, Vec<u8>)]) -> Vec<u64> {
     let push = |(number, message): &(u64, Vec<u8>)| {
         assert!(
             message.len() <= COMMAND_BYTES_MAX + QUORUM_ENTRY_BYTES_MORE,
-            "what was accepted is bounded"
+            "accepted commands are bounded in size"
         );
         push_frame(bytes, *number, message);
         start + bytes.len() as u64
@@ -346,7 +347,7 @@ fn push_entries(bytes: &mut Vec<u8>, start: u64, entries: &[(u64, Vec<u8>)]) -> 
 fn exists(disk: &dyn Disk, path: &str) -> Result<bool, MetadataError> {
     let path = Path::new(path);
     disk.exists(path)
-        .map_err(MetadataError::io("look for", path))
+        .map_err(MetadataError::io("stat", path))
 }
 
 fn create_dir(disk: &dyn Disk) -> Result<(), MetadataError> {
@@ -356,7 +357,7 @@ fn create_dir(disk: &dyn Disk) -> Result<(), MetadataError> {
     disk.sync_dir(root).map_err(MetadataError::io("sync", root))
 }
 
-/// Writes a new log beside the old one; the log and its length.
+/// Writes a new log next to the old one. Returns the file and its length.
 fn write_new(disk: &dyn Disk, bytes: &[u8]) -> Result<(Arc<dyn DiskFile>, u64), MetadataError> {
     let path = Path::new(LOG_NEW);
     let file = disk
@@ -369,7 +370,7 @@ fn write_new(disk: &dyn Disk, bytes: &[u8]) -> Result<(Arc<dyn DiskFile>, u64), 
     Ok((file, bytes.len() as u64))
 }
 
-/// Makes the new log durable, then the log.
+/// Syncs the new log and durably renames it over the old one.
 fn put_in_place(disk: &dyn Disk, file: &dyn DiskFile) -> Result<(), MetadataError> {
     let (new, path, dir) = (Path::new(LOG_NEW), Path::new(LOG), Path::new(DIR));
     file.sync().map_err(MetadataError::io("sync", new))?;
@@ -378,7 +379,7 @@ fn put_in_place(disk: &dyn Disk, file: &dyn DiskFile) -> Result<(), MetadataErro
     disk.sync_dir(dir).map_err(MetadataError::io("sync", dir))
 }
 
-/// Removes what a stop before the renaming of a new log has left.
+/// Removes a new log left behind by a stop before its rename.
 fn remove_new(disk: &dyn Disk) -> Result<(), MetadataError> {
     if !exists(disk, LOG_NEW)? {
         return Ok(());
@@ -388,11 +389,11 @@ fn remove_new(disk: &dyn Disk) -> Result<(), MetadataError> {
         .map_err(MetadataError::io("remove", path))
 }
 
-/// Reads a file past the page cache.
+/// Reads a file, bypassing the page cache.
 fn read_all(file: &dyn DiskFile, path: &Path) -> Result<Vec<u8>, MetadataError> {
-    let len = file.len().map_err(MetadataError::io("look at", path))?;
+    let len = file.len().map_err(MetadataError::io("stat", path))?;
     if len > METADATA_LOG_BYTES_MAX {
-        let detail = format!("the file has {len} bytes, at most {METADATA_LOG_BYTES_MAX} are ours");
+        let detail = format!("the file has {len} bytes, more than the limit of {METADATA_LOG_BYTES_MAX}");
         return Err(damaged(LOG, 0, &detail));
     }
     let mut bytes = vec![0; len as usize];

@@ -1,4 +1,4 @@
-//! How far logs reach, as brokers tell after their disks may have lost records.
+//! Log ends that brokers report after their disks may have lost records.
 
 use headwater_log::PartitionKey;
 
@@ -8,8 +8,9 @@ use crate::ids::Peer;
 /// See [`super::Command::TellLogEnds`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TellLogEnds {
-    /// Whose logs they are.
+    /// The reporting broker.
     pub broker: Peer,
-    /// At most [`crate::limits::LOG_ENDS_PER_COMMAND_MAX`]. Those that nobody waits for change nothing.
+    /// At most [`crate::limits::LOG_ENDS_PER_COMMAND_MAX`]. Ends that no partition is waiting for
+    /// are ignored.
     pub ends: Vec<(PartitionKey, LogEnd)>,
 }

@@ -1,9 +1,9 @@
-//! What the cluster has agreed upon, and who this broker is.
+//! Cluster metadata and this broker's identity.
 //!
-//! A [`Command`] goes in, is judged against the [`Image`] alone, and is accepted as a whole (what
-//! follows from it is an [`Applied`]) or [`Refused`] as a whole. Commands stand in one total order;
-//! [`LocalBackend`] keeps them in a file for a broker that is alone. [`Identity`] is what a data
-//! directory knows of itself. Formats: `docs/format/metadata.md`, `docs/format/identity.md`.
+//! A [`Command`] is validated against the [`Image`] alone and is atomic: it is either accepted,
+//! yielding an [`Applied`], or [`Refused`]. Commands are totally ordered; [`LocalBackend`] stores
+//! them in a file for a standalone broker. [`Identity`] is the data directory's own identity.
+//! Formats: `docs/format/metadata.md`, `docs/format/identity.md`.
 
 mod answered;
 mod applied;

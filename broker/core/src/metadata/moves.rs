@@ -1,4 +1,4 @@
-//! Partitions that move to other brokers, as the people who run the cluster ask for it.
+//! Partition reassignments requested by an administrator.
 
 use headwater_log::PartitionKey;
 
@@ -7,24 +7,25 @@ use crate::ids::BrokerId;
 /// See [`super::Command::MoveReplicas`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MoveReplicas {
-    /// At most [`crate::limits::MOVES_PER_COMMAND_MAX`]. Those of partitions that are gone change nothing.
+    /// At most [`crate::limits::MOVES_PER_COMMAND_MAX`]. Partitions that no longer exist are
+    /// ignored.
     pub moves: Vec<ReplicaMove>,
 }
 
-/// Which brokers are to hold a partition.
+/// The target replicas of one partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReplicaMove {
-    /// The partition.
     pub partition: PartitionKey,
-    /// As many as before; the first is to lead. None ends the move that is under way: the replicas stay that are complete.
+    /// As many as before, the preferred leader first. An empty list cancels the move in progress
+    /// and keeps the replicas that are complete.
     pub replicas: Vec<BrokerId>,
 }
 
 /// A move in progress, in Kafka's terms.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reassignment {
-    /// Target replicas that the partition did not have before the move, by id.
+    /// Target replicas that the partition did not have before the move, sorted by id.
     pub adding: Vec<BrokerId>,
-    /// Replicas that leave when the move ends, by id.
+    /// Replicas that are removed when the move ends, sorted by id.
     pub removing: Vec<BrokerId>,
 }

@@ -1,4 +1,4 @@
-//! What an image consists of.
+//! The entities in a metadata image: cluster, brokers, topics, partitions and producers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,57 +13,56 @@ use crate::ids::{
 };
 use crate::names::TopicName;
 
-/// What was formed.
+/// The identity of a formed cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Cluster {
-    /// Its id.
     pub id: ClusterId,
     /// Data directory of the broker that registered first.
     pub first_storage: StorageId,
 }
 
-/// A broker that has registered.
+/// A registered broker.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Broker {
-    /// Its id, never reused.
+    /// Never reused.
     pub id: BrokerId,
-    /// Its data directory.
+    /// The id of the broker's data directory.
     pub storage: StorageId,
-    /// Its stable name.
+    /// The broker's stable DNS name.
     pub node_name: String,
-    /// Version of the program.
+    /// The broker's software version.
     pub version: String,
-    /// Number of its registration.
+    /// Identifies the current registration.
     pub epoch: BrokerEpoch,
-    /// The newest incarnation id that is confirmed.
+    /// The newest confirmed incarnation id.
     pub incarnation: IncarnationId,
-    /// The highest feature level that it knows.
+    /// The highest feature level that the broker supports.
     pub feature_level_max: u32,
-    /// Where it can be reached, `host:port` by the name of the listener.
+    /// `host:port` by listener name.
     pub addresses: BTreeMap<String, String>,
-    /// What it shares with brokers that fail together with it; empty if that is not known.
+    /// The broker's failure domain, or empty if unknown.
     pub rack: String,
-    /// It leads nothing and is in sync nowhere: it is not heard, or has not opened its partitions yet.
-    /// Never so while it is the only broker.
+    /// A fenced broker cannot lead or join an ISR, because its session expired or it has not opened
+    /// its partitions yet. The only broker of a cluster is never fenced.
     pub fenced: bool,
-    /// What the people who run the cluster have it do.
     pub duty: Duty,
-    /// As the broker last reported it. It outlives restarts.
+    /// As last reported by the broker. Survives restarts.
     pub impairment: Option<Impairment>,
-    /// Replicas that it holds. Follows from the topics.
+    /// Number of replicas on the broker, derived from the topics.
     pub replicas: usize,
 }
 
-/// What a broker is there for, as the people who run the cluster say. It outlives restarts.
+/// A broker's administrative state, set by an operator. Survives restarts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Duty {
-    /// It leads partitions and takes new replicas.
+    /// Leads partitions and accepts new replicas.
     #[default]
     Full,
-    /// It leads only what no other replica can, and takes new replicas only where there are too few brokers without it. Its
-    /// replicas stay in sync.
+    /// Leads only where no other replica can, and accepts new replicas only if there are too few
+    /// other brokers. Its replicas stay in sync.
     Drained,
-    /// As drained, and it never takes new replicas. Once it holds none and does not vote in the quorum, it is retired.
+    /// Being decommissioned: drained, and never accepts new replicas. It is retired once it holds
+    /// none and is not a voter.
     Leaving,
 }
 
@@ -73,12 +72,12 @@ impl Broker {
         !self.fenced && self.duty == Duty::Full && !self.is_impaired()
     }
 
-    /// Whether it has reported a fault that still lasts.
+    /// Whether the broker has reported an ongoing fault.
     pub fn is_impaired(&self) -> bool {
         self.impairment.is_some_and(Impairment::is_active)
     }
 
-    /// The broker under its present registration.
+    /// Returns the broker's id and current registration epoch.
     pub fn peer(&self) -> Peer {
         Peer {
             broker: self.id,
@@ -93,47 +92,44 @@ impl Broker {
 pub struct DisruptionToken {
     /// The holder.
     pub broker: BrokerId,
-    /// From this time on another broker may take the token, in milliseconds since the epoch.
+    /// Unix time in milliseconds from which another broker may take the token.
     pub expire_time_ms: i64,
 }
 
-/// A topic.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Topic {
-    /// Its id.
     pub id: TopicId,
-    /// Its name.
     pub name: TopicName,
-    /// Its own settings.
+    /// The settings that override the defaults.
     pub config: TopicConfig,
     /// Replicas of each partition. If reassignments have made the partitions differ, the smallest number.
     pub replication_factor: u32,
-    /// By the cluster's rule two replicas have to be in sync, see [`Topic::min_in_sync`].
+    /// Whether the default minimum ISR is two rather than one, see [`Topic::min_in_sync`].
     pub two_in_sync: bool,
-    /// Its partitions, by number.
+    /// Indexed by partition number.
     pub partitions: Vec<Partition>,
-    /// When it was created, in milliseconds since the epoch.
+    /// Unix time in milliseconds.
     pub create_time_ms: i64,
-    /// The image's revision of its last change, leaders not counted.
+    /// Revision of the topic's last change, not counting leader changes.
     pub revision: Revision,
 }
 
 impl Topic {
-    /// How many brokers hold each partition, or are to once nothing moves.
+    /// Returns the number of replicas per partition once all moves are complete.
     pub fn replicas(&self) -> usize {
         let first = self.partitions.first();
         first.map_or(0, |partition| partition.final_replicas().len())
     }
 
-    /// Whether the factor and every partition's number of replicas are this one.
+    /// Whether the replication factor and every partition's replica count equal `factor`.
     pub fn has_factor(&self, factor: u32) -> bool {
         let has = |partition: &Partition| partition.final_replicas().len() == factor as usize;
         self.replication_factor == factor && self.partitions.iter().all(has)
     }
 
-    /// How many replicas have to be in sync for anything to be committed. A topic that does not say
-    /// goes by the cluster's rule: two where there are three replicas or more, else one. While it grows
-    /// the old number holds, until each of its partitions has two in sync. A minimum from a Kafka client is capped at the
+    /// Returns the minimum ISR size for committing records. The default is two with three or more
+    /// replicas, and otherwise one. While replicas are being added, the old default applies until
+    /// every partition has two in sync. A minimum set by a Kafka client is capped at the
     /// replication factor.
     pub fn min_in_sync(&self) -> u32 {
         let rule = 1 + u32::from(self.two_in_sync);
@@ -144,7 +140,8 @@ impl Topic {
         }
     }
 
-    /// The minimum ISR may have changed. Where fewer replicas suffice now, more is committed than those that left have.
+    /// Updates the eligible replicas after the minimum ISR may have changed. Where the ISR now
+    /// suffices, records get committed that former members lack.
     pub(super) fn apply_min_in_sync(&mut self) {
         let min_in_sync = self.min_in_sync();
         for partition in &mut self.partitions {
@@ -152,7 +149,8 @@ impl Topic {
         }
     }
 
-    /// In-sync sets have changed: it may have grown so far that the cluster's rule holds.
+    /// Raises the default minimum ISR to two once every partition of a topic with three or more
+    /// replicas has two in sync.
     pub(super) fn note_growth(&mut self) {
         let has_grown = |partition: &Partition| partition.isr.len() > 1;
         let has_three = self.replicas() > 2 && self.replication_factor > 2;
@@ -160,44 +158,46 @@ impl Topic {
     }
 }
 
-/// Who holds and leads a partition.
+/// A partition's replicas, leader and ISR.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Partition {
-    /// The brokers that hold it; the first is preferred as leader. Empty only in a restored image
-    /// before its first broker has registered.
+    /// The preferred leader comes first. Empty only in a restored image before its first broker has
+    /// registered.
     pub replicas: Vec<BrokerId>,
-    /// The replicas that it is to have; empty unless it moves. Once all of them are in sync the others leave.
+    /// The target replicas of a move in progress, otherwise empty. Once all are in sync, the other
+    /// replicas are removed.
     pub moving_to: Vec<BrokerId>,
-    /// The replicas before the move began. Empty unless it moves, and for moves that began below feature level 8.
+    /// The replicas before the move began. Empty if there is no move, or if it began below feature
+    /// level 8.
     pub moving_from: Vec<BrokerId>,
-    /// Who leads it.
     pub leader: Option<BrokerId>,
-    /// Number of the leadership.
     pub leader_epoch: LeaderEpoch,
-    /// In-sync replicas, by id. Of those that are not live the last one stays, for it has all that is
-    /// committed.
+    /// In-sync replicas, sorted by id. The last member stays even if it is not live, because it has
+    /// all committed records.
     pub isr: Vec<BrokerId>,
-    /// Left the in-sync set while nothing could be committed without them, by id: each has all that is
-    /// committed, and may lead if no in-sync replica is live.
+    /// Eligible leader replicas, sorted by id. They left the ISR while it was too small to commit,
+    /// so each has all committed records and may lead if no in-sync replica is live.
     pub eligible: Vec<BrokerId>,
-    /// Replicas whose logs are damaged or cannot be opened, by id. They cannot be in sync until their brokers bring them
-    /// back.
+    /// Replicas whose logs are damaged or cannot be opened, sorted by id. They cannot join the ISR
+    /// until their brokers bring them online.
     pub offline: Vec<BrokerId>,
-    /// Had all that is committed until their disks may have lost some of it. If nobody has all of it any more, the one
-    /// whose log reaches furthest leads, once all have told, and all others that are live: `None` until a broker has, after
-    /// each of its starts.
+    /// Replicas that had all committed records until their disks may have lost some, with their
+    /// reported log ends. An end is `None` after each broker start until reported. If no replica is
+    /// known to be complete, the longest log leads, once these and all other live replicas have
+    /// reported.
     pub last_known: BTreeMap<BrokerId, Option<LogEnd>>,
-    /// The last leadership that began without some of what was committed before; 0 if none did.
+    /// The last leader epoch that began without some previously committed records, or 0 if none
+    /// did.
     pub loss_epoch: LeaderEpoch,
-    /// Rises with every change of leader, replicas or in-sync replicas, and when a replica's broker is
-    /// fenced, registers or is live again.
+    /// The partition epoch. Bumped on every change of leader, replicas or ISR, and when a replica's
+    /// broker is fenced, registers or is unfenced.
     pub epoch: u32,
-    /// What of it is in the tier; `None` if nothing ever was.
+    /// The committed tier head, or `None` if nothing was ever tiered.
     pub tier: Option<TierHead>,
 }
 
 impl Partition {
-    /// The replicas that it has once it does not move any more.
+    /// Returns the replicas that the partition has once any move is complete.
     pub fn final_replicas(&self) -> &[BrokerId] {
         match self.moving_to.is_empty() {
             true => &self.replicas,
@@ -206,17 +206,18 @@ impl Partition {
     }
 }
 
-/// How far a log reaches. Of two replicas the one with the greater end has all committed records that the other has.
+/// The end of a replica's log. Of two replicas, the one with the greater end has all committed
+/// records of the other.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogEnd {
-    /// The last leader epoch in it; `None` if nothing was ever written.
+    /// The last leader epoch in the log, or `None` if nothing was ever written.
     pub leader_epoch: Option<LeaderEpoch>,
-    /// The offset of its next record.
+    /// The log end offset.
     pub offset: Offset,
 }
 
 impl LogEnd {
-    /// Where a log ends now.
+    /// Returns the current end of `log`.
     pub fn of(log: &Log) -> LogEnd {
         LogEnd {
             leader_epoch: log.last_epoch(),
@@ -225,38 +226,36 @@ impl LogEnd {
     }
 }
 
-/// A deleted topic of which replicas may still be on disks, or objects in the tier.
+/// Marks a deleted topic that may still have replicas on disks or objects in the tier.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Tombstone {
-    /// What it was called.
     pub name: TopicName,
-    /// How many partitions it had.
+    /// The topic's partition count.
     pub partitions: u32,
-    /// Brokers that have not confirmed that theirs are gone. Empty only while `tiered`.
+    /// Brokers that have not yet confirmed the removal of their replicas. Empty only while
+    /// `tiered`.
     pub brokers: BTreeSet<BrokerId>,
-    /// Objects may be in the tier still.
+    /// Whether the tier may still hold objects.
     pub tiered: bool,
-    /// The heads of its partitions, by number, where there were some. Empty unless `tiered`.
+    /// Tier heads by partition index. Empty unless `tiered`.
     pub heads: BTreeMap<u32, TierHead>,
 }
 
-/// A producer that is known by name.
+/// A producer with a stable name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct NamedProducer {
-    /// Its id.
     pub id: ProducerId,
-    /// Its newest epoch.
+    /// The latest epoch.
     pub epoch: i16,
-    /// When it last asked for an epoch, in milliseconds since the epoch; 0 if that was below feature
-    /// level 3.
+    /// Unix time in milliseconds of the last epoch request, or 0 if that was below feature level 3.
     pub last_used_ms: i64,
 }
 
-/// What holds in a whole cluster for topics that do not say otherwise.
+/// Cluster-wide defaults for topics.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TopicDefaults {
-    /// Partitions of a topic that is created without a count.
+    /// Partition count of a topic that is created without one.
     pub partitions: u32,
-    /// Every setting that the proposer knows. What is absent follows each broker's own settings.
+    /// All settings that the proposer knows. Absent ones follow each broker's own configuration.
     pub config: TopicConfig,
 }

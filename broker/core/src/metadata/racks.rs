@@ -1,16 +1,16 @@
-//! Racks: brokers of one rack fail together.
+//! Racks, the failure domains of brokers.
 
 use std::collections::BTreeMap;
 
 use super::Image;
 use crate::ids::BrokerId;
 
-/// Where brokers stand. One whose rack nobody has named stands alone.
+/// The rack of each broker. A broker without one counts as a rack of its own.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Racks(pub(crate) BTreeMap<BrokerId, String>);
 
 impl Racks {
-    /// How many of the others stand in the rack of a broker.
+    /// Returns how many of `others` are in the same rack as `broker`.
     pub(crate) fn crowd(&self, broker: BrokerId, others: &[BrokerId]) -> usize {
         let Some(rack) = self.0.get(&broker) else {
             return 0;
@@ -19,7 +19,8 @@ impl Racks {
         others.iter().filter(same).count()
     }
 
-    /// The first broker of each rack, then the second of each, and so on. Otherwise the order stays.
+    /// Returns the first broker of each rack, then the second of each, and so on, otherwise keeping
+    /// the order.
     pub(crate) fn interleave(&self, brokers: &[BrokerId]) -> Vec<BrokerId> {
         let mut seen = BTreeMap::new();
         let mut rank = |broker| {
@@ -35,8 +36,8 @@ impl Racks {
         ranked.into_iter().map(|(_, broker)| broker).collect()
     }
 
-    /// Who should hold a replica beside others: of the brokers that take one, by how many they have, a broker in the rack with
-    /// the fewest of the others, and of these the one that has the fewest in all.
+    /// Picks the broker for another replica next to `others`. `load` has the candidates and their
+    /// replica counts. Prefers the rack with the fewest of `others`, then the least loaded broker.
     pub(crate) fn best_host(
         &self,
         held: &BTreeMap<BrokerId, usize>,

@@ -1,101 +1,87 @@
-//! Why a command was refused.
+//! Errors of rejected metadata commands.
 
 use super::topic_config::ConfigError;
 use crate::ids::{BrokerEpoch, BrokerId, ClusterId, Revision, StorageId, TopicId};
 use crate::names::TopicName;
 use crate::reason::{Facts, Reason};
 
-/// Why a command was refused. Nothing has changed.
+/// The reason a command was rejected. A rejected command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
     /// The cluster has not been formed.
     #[error("the cluster has not been formed yet; form it and try again")]
     NotFormed,
-    /// Another cluster lives here.
+    /// A different cluster has already been formed.
     #[error("this is cluster {cluster} already; it cannot be formed again")]
     AlreadyFormed {
-        /// The cluster.
         cluster: ClusterId,
     },
-    /// A value of the command is out of its bounds.
+    /// A field of the command is invalid.
     #[error("{field} is {given:?}; {allowed}")]
     Invalid {
-        /// The field.
         field: &'static str,
-        /// What was given.
         given: String,
-        /// What is allowed.
+        /// The allowed values, phrased as a remedy.
         allowed: String,
     },
-    /// A setting of a topic is out of its range.
+    /// A topic setting is out of range.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// What should be changed has been changed by somebody else.
+    /// The topic was modified concurrently.
     #[error("revision is {actual}, the request expects {expected}; read it again and retry")]
     RevisionMismatch {
-        /// What the proposer had seen.
         expected: Revision,
-        /// What is so.
         actual: Revision,
     },
-    /// A topic of that name is there.
+    /// A topic with this name exists.
     #[error("topic {name} exists already")]
     TopicExists {
-        /// The name.
         name: TopicName,
-        /// Its id.
         id: TopicId,
     },
-    /// That id is, or was, another topic's.
+    /// The id belongs to an existing or deleted topic.
     #[error("topic id {id} is in use; generate another")]
     TopicIdUsed {
-        /// The id.
         id: TopicId,
     },
-    /// A Kafka client could not tell the two apart.
+    /// The two topics would have the same name for Kafka clients.
     #[error("topic {name} and topic {other} would have the same Kafka name; choose another")]
     TopicNameCollides {
-        /// The name that was asked for.
+        /// The requested name.
         name: TopicName,
-        /// The topic that is there.
+        /// The existing topic.
         other: TopicName,
     },
-    /// No topic has that id (any more).
     #[error("there is no topic with id {id}; it may just have been deleted")]
     TopicNotFound {
-        /// The id.
         id: TopicId,
     },
-    /// Partitions cannot be taken away.
+    /// The partition count cannot be reduced.
     #[error(
-        "the topic has {present} partitions and cannot shrink to {asked}; create another topic and \
+        "the topic has {current} partitions and cannot shrink to {requested}; create another topic and \
          move the records"
     )]
     PartitionsShrink {
-        /// What the topic has.
         present: u32,
-        /// What was asked for.
         asked: u32,
     },
-    /// More replicas than brokers.
+    /// The replication factor exceeds the number of brokers.
     #[error(
-        "replication_factor is {asked}, there are {brokers} brokers; ask for fewer or add brokers"
+        "replication_factor is {requested}, there are {brokers} brokers; ask for fewer or add brokers"
     )]
     NotEnoughBrokers {
-        /// What was asked for.
         asked: u32,
-        /// How many there are.
+        /// Number of available brokers.
         brokers: usize,
     },
-    /// A broker cannot go: too few others would hold the partitions of some topics.
+    /// A broker cannot be removed, because too few would remain for the replicas of some topics.
     #[error(
         "broker {broker} cannot leave: too few live brokers would be left for the replicas of {topics}; add a broker, or \
          lower their replication factor"
     )]
     TooFewBrokersLeft {
-        /// The broker.
         broker: BrokerId,
-        /// Their names.
+        /// Names of the affected topics.
         topics: String,
     },
     /// A broker that is down has the last complete copy of some partitions.
@@ -103,62 +89,53 @@ pub enum Refused {
         "broker {broker} is down and has the last complete copy of partitions of {topics}; {remedy}"
     )]
     LastCopy {
-        /// The broker.
         broker: BrokerId,
-        /// Names of their topics.
+        /// Names of the affected topics.
         topics: String,
-        /// What to do.
         remedy: &'static str,
     },
-    /// A bound would be passed.
+    /// A limit would be exceeded.
     #[error("{what} are limited to {limit}; {remedy}")]
     LimitExceeded {
-        /// What is bounded.
+        /// The limited resource.
         what: &'static str,
-        /// The bound.
         limit: u64,
-        /// What to do.
         remedy: &'static str,
     },
-    /// The cluster needs the broker just now.
+    /// The broker cannot safely stop now.
     #[error("broker {broker} may not stop now: {cause}")]
     DisruptionUnsafe {
-        /// The broker.
         broker: BrokerId,
-        /// What needs it.
+        /// The obstacle, as text.
         cause: String,
     },
-    /// No broker has that id.
     #[error("there is no broker {broker}")]
     BrokerNotFound {
-        /// The id.
         broker: BrokerId,
     },
-    /// The data directory was a broker that is retired.
+    /// The data directory belonged to a retired broker.
     #[error(
         "this data directory was broker {broker}, which was decommissioned; start with an empty \
          one to join again"
     )]
     BrokerRetired {
-        /// Its id.
         broker: BrokerId,
     },
-    /// The broker has registered again since.
+    /// The broker has registered again since the command was made.
     #[error("broker {broker} is registered under epoch {current}, not {given}")]
     BrokerEpochStale {
-        /// The broker.
         broker: BrokerId,
-        /// Its registration.
+        /// The broker's current epoch.
         current: BrokerEpoch,
-        /// What the command names.
+        /// The epoch in the command.
         given: BrokerEpoch,
     },
-    /// Another data directory was named as the first.
+    /// The first broker to register must have the data directory that formed the cluster.
     #[error("storage {storage} is not the one that the cluster was formed with, {first}")]
     NotTheFirstStorage {
-        /// Which wants to register.
+        /// The registering broker's directory.
         storage: StorageId,
-        /// Which must be the first.
+        /// The directory that formed the cluster.
         first: StorageId,
     },
     /// Another data directory is registered under that node name.
@@ -168,52 +145,49 @@ pub enum Refused {
          disk is lost"
     )]
     NodeNameTaken {
-        /// The name.
         node_name: String,
-        /// Who has it.
+        /// The broker that has the name.
         broker: BrokerId,
     },
-    /// The broker's program is older than the cluster's feature level.
+    /// The broker does not support the cluster's feature level.
     #[error(
         "the cluster is at feature level {needed}, this broker knows up to {level}; upgrade it"
     )]
     BrokerTooOld {
-        /// What the cluster needs.
+        /// The cluster's feature level.
         needed: u32,
-        /// What the broker knows.
+        /// The highest level that the broker supports.
         level: u32,
     },
     /// The cluster's feature level is too low for the command.
     #[error(
-        "this needs feature level {needed}, the cluster is at {present}; upgrade every broker, then \
+        "this needs feature level {needed}, the cluster is at {current}; upgrade every broker, then \
          raise the level"
     )]
     FeatureLevel {
-        /// What the command needs.
+        /// The level that the command requires.
         needed: u32,
-        /// What the cluster is at.
+        /// The cluster's feature level.
         present: u32,
     },
-    /// Not every broker knows a feature level.
+    /// Not all brokers support the feature level.
     #[error(
-        "feature level {asked} is above {known}, the highest that all brokers support; upgrade them"
+        "feature level {requested} is above {known}, the highest that all brokers support; upgrade them"
     )]
     FeatureLevelUnknown {
-        /// What was asked for.
         asked: u32,
-        /// The highest that every broker knows.
+        /// The highest level that all brokers support.
         known: u32,
     },
-    /// The tier of another cluster was to be adopted than the one that this cluster comes from.
+    /// The cluster whose tier was to be adopted is not the one this cluster was restored from.
     #[error("this cluster was not restored from cluster {cluster}; name the one it comes from")]
     NotRestoredFrom {
-        /// What was named.
         cluster: ClusterId,
     },
 }
 
 impl Refused {
-    /// The stable reason.
+    /// Returns the stable error reason.
     pub fn reason(&self) -> Reason {
         match self {
             Refused::NotFormed => Reason::ClusterNotFormed,
@@ -243,7 +217,7 @@ impl Refused {
         }
     }
 
-    /// The field of the command that is at fault, if one is.
+    /// Returns the invalid field of the command, if any.
     pub fn field(&self) -> Option<&'static str> {
         match self {
             Refused::Invalid { field, .. } => Some(field),
@@ -258,7 +232,7 @@ impl Refused {
         }
     }
 
-    /// The facts by name, for programs.
+    /// Returns machine-readable details as key-value pairs.
     pub fn facts(&self) -> Facts {
         match self {
             Refused::AlreadyFormed { cluster } => vec![("cluster_id", cluster.to_string())],

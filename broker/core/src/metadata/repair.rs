@@ -7,7 +7,7 @@ use crate::ids::Peer;
 /// See [`super::Command::ReportReplicas`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReportReplicas {
-    /// The broker that holds them.
+    /// The broker that holds the replicas.
     pub broker: Peer,
     /// At most [`crate::limits::REPLICA_REPORTS_PER_COMMAND_MAX`].
     pub conditions: Vec<(PartitionKey, Condition)>,
@@ -27,12 +27,12 @@ pub enum Condition {
 /// The next step for a replica, see [`super::Image::repair`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Repair {
-    /// Report it: another replica then leads, and it stays in sync.
+    /// Report the condition. Another replica then leads, and this one stays in the ISR.
     GiveWay,
-    /// Report it: it then leaves the in-sync set, and another replica leads.
+    /// Report the condition. The replica then leaves the ISR, and another one leads.
     TakeOffline,
-    /// Delete its files and open an empty log, which copies the leader's.
+    /// Delete the replica's files and open an empty log, which replicates from the leader.
     Discard,
-    /// Report it: it may then join the in-sync set again.
+    /// Report the condition. The replica may then rejoin the ISR.
     BringOnline,
 }

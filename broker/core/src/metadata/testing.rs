@@ -1,4 +1,4 @@
-//! What the tests of the metadata share.
+//! Shared fixtures for metadata tests.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub(crate) fn incarnation(number: u128) -> IncarnationId {
     IncarnationId(Uuid::from_u128(0x100 + number))
 }
 
-/// Registers broker `number`, from 1, with a directory and a name of its own.
+/// Registers broker `number` (from 1) with its own directory and name.
 pub(crate) fn register(number: u128, incarnations: &[u128]) -> Command {
     registration(number, incarnations).into()
 }
@@ -85,8 +85,8 @@ pub(crate) fn topic_defaults(partitions: u32) -> TopicDefaults {
     TopicDefaults { partitions, config }
 }
 
-/// An image that the program of feature level 1 has written, in hexadecimal: broker 1, topic
-/// `orders` with settings, the tombstone of another, producers. Frozen.
+/// A hex-encoded image written at feature level 1: broker 1, topic `orders` with settings, a
+/// deleted topic, and producers. Frozen.
 pub(crate) const LEVEL_1: &str = "\
     080110081a240a10000000000000000000000000000000c1121000000000000000000000000000000051223b\
     08011210000000000000000000000000000000511a0862726f6b65722d312205302e312e3028083210000000\
@@ -95,8 +95,8 @@ pub(crate) const LEVEL_1: &str = "\
     28013080d095ffbc31380332250a1000000000000000000000000000007002120c64656661756c742f676f6e\
     6518012201013a0b0a0673686f702f7010e907400248ea07";
 
-/// The same after the program of feature level 2 went on with it: topic `payments` with a head in the
-/// tier, the tombstone of `orders`, one more producer; restored from another cluster. Frozen.
+/// The same image, continued at feature level 2: topic `payments` with a tier head, `orders`
+/// deleted, another producer, and restored from another cluster. Frozen.
 pub(crate) const LEVEL_2: &str = "\
     0802100e1a240a10000000000000000000000000000000c1121000000000000000000000000000000051223b\
     08011210000000000000000000000000000000511a0862726f6b65722d312205302e312e3028093210000000\
@@ -107,8 +107,8 @@ pub(crate) const LEVEL_2: &str = "\
     0000000000000000007002120c64656661756c742f676f6e6518012201013a0b0a0673686f702f7010e9073a\
     0b0a0673686f702f7110ea07400248eb0752140a10000000000000000000000000000000c21001";
 
-/// The same after the program of feature level 3 went on with it: an address, topic defaults, the
-/// groups topic, a producer whose last use is known. Frozen.
+/// The same image, continued at feature level 3: an address, topic defaults, the groups topic, and
+/// a producer with a last-use time. Frozen.
 pub(crate) const LEVEL_3: &str = "\
     080310141a240a10000000000000000000000000000000c11210000000000000000000000000000000512254\
     08011210000000000000000000000000000000511a0862726f6b65722d312205302e312e30280f3210000000\
@@ -127,28 +127,28 @@ pub(crate) const LEVEL_3: &str = "\
     012201012a080a010110012201012a080a010110012201012a080a010110012201012a080a01011001220101\
     2a080a010110012201012a080a010110012201012a080a010110012201013080d095ffbc313813";
 
-/// The bytes of such an image.
+/// Decodes a hex string.
 pub(crate) fn bytes_of(hexadecimal: &str) -> Vec<u8> {
     let byte = |at| u8::from_str_radix(&hexadecimal[at..at + 2], 16).unwrap();
     (0..hexadecimal.len()).step_by(2).map(byte).collect()
 }
 
-/// A cluster from before the tier.
+/// A cluster that predates tiered storage.
 pub(crate) fn level_1() -> Image {
     Image::decode(&bytes_of(LEVEL_1)).unwrap()
 }
 
-/// A cluster from before the topic of consumer groups.
+/// A cluster that predates the groups topic.
 pub(crate) fn level_2() -> Image {
     Image::decode(&bytes_of(LEVEL_2)).unwrap()
 }
 
-/// A broker under its present registration.
+/// Returns a broker's id and current epoch.
 pub(crate) fn peer(image: &Image, broker: u32) -> Peer {
     image.broker(BrokerId(broker)).unwrap().peer()
 }
 
-/// A formed cluster of that many live brokers.
+/// Returns a formed cluster with this many live brokers.
 pub(crate) fn cluster(brokers: u32) -> Image {
     let mut image = Image::default();
     image.apply(&form()).unwrap();

@@ -1,5 +1,4 @@
-//! What the metadata knows of the tier: the head of each partition, and where a restored cluster
-//! comes from.
+//! Tier metadata: the head of each partition, and the source of a restored cluster.
 
 use std::fmt;
 
@@ -8,79 +7,77 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use crate::ids::{BrokerId, ClusterId};
 
-/// The committed manifest of a partition: which objects of the tier count. `start..end` are the
-/// offsets that it names; empty where they are equal.
+/// A partition's committed manifest, which defines its objects in the tier. It covers the offsets
+/// `start..end`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TierHead {
-    /// Number of the manifest, rises with each head.
+    /// The manifest number, which increases with each head.
     pub number: u64,
-    /// The leadership under which it was committed.
+    /// The leader epoch in which it was committed.
     pub leader_epoch: LeaderEpoch,
     /// First offset in the tier.
     pub start: Offset,
-    /// Offset behind the last one in the tier. `start <= end`.
+    /// Offset after the last one in the tier. `start <= end`.
     pub end: Offset,
 }
 
 /// See [`super::Command::CommitTierHeads`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CommitTierHeads {
-    /// Who leads the partitions.
+    /// The leader of the partitions.
     pub broker: BrokerId,
-    /// At most [`crate::limits::TIER_HEADS_PER_COMMAND_MAX`]; each is judged alone, in this order.
+    /// At most [`crate::limits::TIER_HEADS_PER_COMMAND_MAX`]. Each is validated separately, in
+    /// order.
     pub heads: Vec<TierHeadCommit>,
 }
 
-/// A new head of one partition.
+/// A proposed head for one partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TierHeadCommit {
-    /// The partition.
     pub partition: PartitionKey,
-    /// Number of the head that the new one replaces; `None` where there is none yet.
+    /// Number of the head being replaced, or `None` for the first.
     pub parent: Option<u64>,
-    /// The new head.
     pub head: TierHead,
 }
 
-/// What became of the heads of one command.
+/// The results of one command's tier heads.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct JudgedHeads {
-    /// Whose head is the new one, in the order of the command.
+    /// Partitions whose head was committed, in command order.
     pub committed: Vec<PartitionKey>,
-    /// Whose head is as it was, and why.
+    /// Partitions whose head was rejected, with the reason.
     pub refused: Vec<(PartitionKey, TierHeadRefused)>,
 }
 
-/// Why a head was not committed. The others of its command are judged all the same.
+/// The reason a head was rejected. It does not affect the command's other heads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum TierHeadRefused {
-    /// There is no such partition (any more).
+    /// The partition does not exist.
     #[error("the topic is gone; delete what was uploaded")]
     TopicGone,
-    /// Another broker leads the partition, or nobody does.
+    /// The broker is not the partition's leader.
     #[error("the broker does not lead the partition; leave the tier to the leader")]
     NotLeader,
-    /// The head is of another leadership than the present one.
+    /// The head's leader epoch is not the current one.
     #[error("the leader epoch is {current}; commit under that one", current = current.0)]
     StaleEpoch {
-        /// The partition's.
         current: LeaderEpoch,
     },
-    /// The head follows another one than the present head.
-    #[error("the present head is {}; begin again from that one", Shown(*current))]
+    /// The head's parent is not the current head.
+    #[error("the present head is {}; begin again from that one", OptionalNumber(*current))]
     WrongParent {
-        /// Number of the present head, if there is one.
+        /// Number of the current head, if any.
         current: Option<u64>,
     },
-    /// The number is not above the parent's.
+    /// The head's number is not greater than its parent's.
     #[error("the number is not above the present head's; take the next free one")]
     NumberNotAbove,
-    /// Start or end are below the present head's, or the start is behind the end.
+    /// The start or end is below the current head's, or the start is after the end.
     #[error("start or end of the head would move back; offsets in the tier only move forward")]
     MovesBack,
 }
 
-/// The number of a head, or that there is none.
+/// Displays a head number, or `none`.
 struct Shown(Option<u64>);
 
 impl fmt::Display for Shown {
@@ -92,11 +89,12 @@ impl fmt::Display for Shown {
     }
 }
 
-/// Where a restored cluster comes from.
+/// The source of a restored cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RestoredFrom {
     /// The cluster that wrote the snapshot.
     pub cluster: ClusterId,
-    /// Its objects are this cluster's now, to delete as well. Until then they are only read.
+    /// Whether this cluster now owns the source's objects and may delete them. Until then it only
+    /// reads them.
     pub adopted: bool,
 }

@@ -1,4 +1,5 @@
-//! Settings of a topic: what was given, and what is in force. The table in `headwater-settings` says which there are.
+//! Topic settings: explicit overrides and effective values. The table in `headwater-settings`
+//! defines them.
 
 use headwater_record::Compression;
 use headwater_settings::{Setting, TOPIC_SETTINGS, topic_settings};
@@ -7,39 +8,39 @@ use super::command::KAFKA_LEVEL;
 use super::kafka_config::KafkaValues;
 use crate::limits::REPLICATION_FACTOR_MAX;
 
-/// When a batch counts as stored.
+/// The condition under which a replica counts a batch as stored.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Durability {
-    /// It is on the medium of every replica that counts.
+    /// The batch is synced to disk on every required replica.
     #[default]
     Fsync,
-    /// It is in the page cache of every replica that counts; synced within seconds.
+    /// The batch is in the page cache of every required replica, and is synced within seconds.
     Replicated,
 }
 
-/// What retention does.
+/// The effect of retention on a topic.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum CleanupPolicy {
-    /// It removes old records.
+    /// Retention removes old records.
     #[default]
     Delete,
-    /// Nothing: the newest record of each key counts, however old it is.
+    /// Retention removes nothing, because the newest record of each key matters regardless of age.
     Compact,
-    /// It removes old records; of younger ones the newest of each key counts.
+    /// Retention removes old records. Among the rest, the newest of each key matters.
     CompactAndDelete,
 }
 
-/// How much of a partition is kept.
+/// A retention limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Retention {
-    /// All of it. -1 in the API.
+    /// No limit. -1 in the API.
     Unbounded,
     /// At most this many milliseconds or bytes.
     Bounded(u64),
 }
 
 impl Retention {
-    /// The bound, if there is one.
+    /// Returns the limit, if any.
     pub fn bound(self) -> Option<u64> {
         match self {
             Retention::Unbounded => None,
@@ -50,7 +51,7 @@ impl Retention {
 
 macro_rules! configs {
     ($($name:ident: $type:ident = $tag:tt, $help:tt $columns:tt)*) => {
-        /// Settings that were given for a topic; what is absent follows the broker's defaults.
+        /// A topic's explicit settings. Absent ones follow the defaults.
         #[derive(Clone, PartialEq, Eq, Debug, Default)]
         pub struct TopicConfig {
             $(#[doc = $help] pub $name: Option<$type>,)*
@@ -58,14 +59,14 @@ macro_rules! configs {
             pub kafka: KafkaValues,
         }
 
-        /// Settings in force: a topic's own over the broker's defaults.
+        /// A topic's effective settings: its overrides applied to the defaults.
         #[derive(Clone, PartialEq, Eq, Debug)]
         pub struct EffectiveConfig {
             $(#[doc = $help] pub $name: $type,)*
         }
 
         impl TopicConfig {
-            /// The number of a setting, if it is given.
+            /// Returns a setting's numeric value, if it is set.
             pub fn get(&self, setting: &Setting) -> Option<i64> {
                 match setting.name {
                     $(stringify!($name) => self.$name.map(Value::number),)*
@@ -73,10 +74,11 @@ macro_rules! configs {
                 }
             }
 
-            /// Gives a setting.
+            /// Sets a setting from its numeric value.
             ///
             /// # Errors
-            /// When the number is no value of it. Whether it is in range is for [`TopicConfig::validate`] to say.
+            /// Fails if the number does not fit the setting's type. [`TopicConfig::validate`]
+            /// checks the range.
             pub fn set(&mut self, setting: &Setting, number: i64) -> Result<(), ConfigError> {
                 match setting.name {
                     $(stringify!($name) => self.$name = Some(value(setting, number)?),)*
@@ -85,8 +87,8 @@ macro_rules! configs {
                 Ok(())
             }
 
-            /// Takes the named settings from another; what is absent there follows the defaults again. A named
-            /// setting loses its Kafka value, unless [`KafkaValues::NAME`] is named too.
+            /// Copies the named settings from `from`; those absent there return to their defaults.
+            /// A named setting loses its Kafka value, unless [`KafkaValues::NAME`] is named too.
             pub fn take(&mut self, names: &[&str], from: &TopicConfig) {
                 $(if names.contains(&stringify!($name)) {
                     self.$name = from.$name;
@@ -97,7 +99,7 @@ macro_rules! configs {
                 }
             }
 
-            /// What is in force where these are a topic's own settings.
+            /// Applies these overrides to `defaults`.
             pub fn effective(&self, defaults: &EffectiveConfig) -> EffectiveConfig {
                 let mut config = EffectiveConfig { $($name: self.$name.unwrap_or(defaults.$name),)* };
                 self.kafka.apply(&mut config);
@@ -106,7 +108,7 @@ macro_rules! configs {
         }
 
         impl Default for EffectiveConfig {
-            /// What is in force where nobody says anything.
+            /// The built-in defaults.
             fn default() -> EffectiveConfig {
                 EffectiveConfig { $($name: default(stringify!($name)),)* }
             }
@@ -132,7 +134,7 @@ fn default<T: Value>(name: &str) -> T {
     value.expect("every default in the table is a value of its setting")
 }
 
-/// A value of a setting as the number that it has in the API.
+/// Converts a setting's value to and from its number in the API.
 pub(super) trait Value: Copy {
     fn from_number(number: i64) -> Option<Self>;
     fn number(self) -> i64;
@@ -220,14 +222,15 @@ impl Value for Compression {
         all.into_iter().find(|value| value.number() == number)
     }
 
-    /// One more than Kafka's number: 0 is "not said".
+    /// One more than Kafka's number, because 0 means unspecified.
     fn number(self) -> i64 {
         self as i64 + 1
     }
 }
 
 impl EffectiveConfig {
-    /// Milliseconds and bytes beyond which retention removes records.
+    /// Returns the age in milliseconds and the size in bytes beyond which retention removes
+    /// records.
     pub fn kept(&self) -> (Option<u64>, Option<u64>) {
         match self.cleanup_policy {
             CleanupPolicy::Compact => (None, None),
@@ -238,22 +241,21 @@ impl EffectiveConfig {
     }
 }
 
-/// A setting that cannot be.
+/// An invalid topic setting.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{field} is {given}; {allowed}")]
 pub struct ConfigError {
-    /// The setting, as the API calls it.
     pub field: &'static str,
-    /// What was given.
     pub given: i128,
-    /// What is allowed, and what to do for more.
+    /// The allowed values, phrased as a remedy.
     pub allowed: String,
 }
 
-/// What a topic of so many replicas may be given: the least and the greatest number, and what else there is to say.
+/// Returns a setting's minimum, maximum and a suffix for the error message, for a topic with this
+/// many replicas.
 ///
-/// It is more than the broker's configuration takes for all topics: clients write the greatest number where they want no
-/// bound. It is less where they write 0 and do not mean that everything is to be deleted.
+/// The range is wider than that of the broker-wide defaults, because clients send the largest
+/// number to mean no limit. It excludes 0 where a client would not mean to delete everything.
 pub(super) fn allowed(setting: &Setting, replicas: u32) -> (u64, u64, &'static str) {
     const NUMBER_MAX: u64 = i64::MAX as u64;
     let (least, most) = setting.form.range();
@@ -289,7 +291,7 @@ fn refused(setting: &Setting, given: i64, replicas: u32) -> ConfigError {
 }
 
 impl TopicConfig {
-    /// Whether every setting lies in its range. `replication_factor` is the topic's.
+    /// Checks that every setting is in range for a topic with this replication factor.
     pub fn validate(&self, replication_factor: u32) -> Result<(), ConfigError> {
         let replication_factor = match self.kafka.caps_min_in_sync() {
             true => REPLICATION_FACTOR_MAX,
@@ -298,7 +300,7 @@ impl TopicConfig {
         for setting in TOPIC_SETTINGS {
             let (least, most, _) = allowed(setting, replication_factor);
             let given = self.get(setting).unwrap_or(-1);
-            // Below 0 is only what is not given, or without bound.
+            // Negative means absent or unbounded.
             if u64::try_from(given).is_ok_and(|given| !(least..=most).contains(&given)) {
                 return Err(refused(setting, given, replication_factor));
             }
@@ -414,7 +416,7 @@ mod tests {
         assert_eq!(config, expected);
     }
 
-    /// Every setting with its default, and the least and the greatest number that its form has.
+    /// Covers every setting's default and both ends of its range.
     #[test]
     fn what_the_table_allows_is_a_value_and_the_words_are_those_of_the_types() {
         let defaults = TopicConfig::from(EffectiveConfig::default());

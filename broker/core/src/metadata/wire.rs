@@ -1,7 +1,7 @@
-//! The persisted form of commands and images: protobuf of a package of their own, never the wire
-//! contract's. Tags and numbers are frozen; `docs/format/metadata.md` describes them.
+//! The persisted form of commands and images. These protobuf messages are separate from the public
+//! API's. Tags and numbers are frozen; `docs/format/metadata.md` describes them.
 //!
-//! Reading never trusts: ids, names, numbers and references are checked again.
+//! Decoding revalidates all ids, names, numbers and references.
 
 mod command;
 mod duty;
@@ -29,20 +29,19 @@ use super::topic_config::{TopicConfig, Value};
 use crate::names::{ProducerName, TopicName};
 use crate::pb::metadata as pb;
 
-/// Why persisted bytes are not what they should be, although their checksum is right.
+/// Persisted bytes with a valid checksum that cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum WireError {
-    /// A newer program wrote it.
+    /// Written by a newer version.
     #[error("{what} {found} is newer than {known}")]
     Newer {
-        /// What is newer.
         what: &'static str,
-        /// What stands there.
+        /// The version in the data.
         found: u64,
-        /// What this program knows.
+        /// The highest version that this build supports.
         known: u64,
     },
-    /// It makes no sense.
+    /// The contents are invalid.
     #[error("{0}")]
     Malformed(String),
 }
@@ -82,7 +81,7 @@ impl From<&TierHead> for pb::TierHead {
 }
 
 impl pb::TierHead {
-    /// What was written; whether it can be a head is for the reader to judge.
+    /// Converts without validation, which is up to the caller.
     fn read(self) -> TierHead {
         TierHead {
             number: self.number,
@@ -107,7 +106,7 @@ macro_rules! message {
         impl pb::TopicConfig {
             fn read(message: Option<pb::TopicConfig>) -> Result<TopicConfig, WireError> {
                 let mut message = message.unwrap_or_default();
-                // Kafka's numbers, which are those of the API less 1.
+                // Stored as Kafka's numbers, which are one less than the API's.
                 message.compression = message.compression.map(|number| number.saturating_add(1));
                 let kafka = KafkaValues::read(message.kafka).map_err(|key| malformed("invalid Kafka key", key))?;
                 Ok(TopicConfig { $($name: setting(stringify!($name), message.$name)?,)* kafka })

@@ -28,7 +28,7 @@ impl World {
         &self.image.topic_by_id(topic_id(1)).unwrap().partitions[0]
     }
 
-    /// The leader and the size of the ISR after some seconds.
+    /// Runs for some seconds and returns the leader and the ISR size.
     fn run(&mut self, seconds: u64) -> (u32, usize) {
         for _ in 0..seconds {
             self.seen.now_ms += 1_000;

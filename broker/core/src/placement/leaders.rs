@@ -1,4 +1,4 @@
-//! Who is preferred as leader: the first replica of each partition. To prefer another one moves no records.
+//! Balances preferred leaders, the first replica of each partition. Changing them moves no records.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -6,17 +6,17 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::Layout;
 use crate::ids::BrokerId;
 
-/// Who could take over what from whom.
+/// The possible leadership transfers between brokers.
 #[derive(Default)]
 struct Leads {
     count: BTreeMap<BrokerId, usize>,
-    /// Partitions, by their number in the layout, that the first broker leads and the second one holds.
+    /// For each `(leader, follower)` pair, the layout indexes of the partitions that they share.
     shared: BTreeMap<(BrokerId, BrokerId), BTreeSet<usize>>,
 }
 
 impl Layout {
-    /// Spreads the leaders over the brokers that take replicas, as evenly as their replicas allow: a broker gives one to
-    /// another, if need be by way of others, as long as that one has two fewer.
+    /// Spreads leaderships as evenly as the replicas allow. A broker transfers one, possibly
+    /// through a chain of other brokers, as long as the recipient has at least two fewer.
     pub(super) fn even_leaders(&mut self) {
         let mut leads = Leads::default();
         leads.count.extend(self.hosts.iter().map(|host| (*host, 0)));
@@ -30,7 +30,8 @@ impl Layout {
                 return;
             };
             let Some(way) = leads.way_down(most) else {
-                // Nor can those who could take from it, who all have about as many, give to anybody else.
+                // Every broker reachable from it leads about as many, so none of them can transfer
+                // either.
                 done.insert(most);
                 continue;
             };
@@ -46,8 +47,8 @@ impl Layout {
         }
     }
 
-    /// Counts a partition for the broker that is preferred, or does so no more. Those of brokers that are drained or down
-    /// are theirs again later.
+    /// Adds a partition to its preferred leader's entries, or removes it. Drained and down brokers
+    /// are skipped, since they get their leaderships back later.
     fn note(&self, leads: &mut Leads, index: usize, counts: bool) {
         let Some([leader, others @ ..]) = self.partitions.get(index).map(|p| &*p.replicas) else {
             return;
@@ -67,7 +68,8 @@ impl Layout {
 }
 
 impl Leads {
-    /// The shortest way from a broker to one that leads two fewer: partitions, and who takes over each.
+    /// Returns the shortest chain of transfers from a broker to one that leads at least two fewer,
+    /// as partitions with their new leaders.
     fn way_down(&self, from: BrokerId) -> Option<Vec<(usize, BrokerId)>> {
         let count = |id: &BrokerId| self.count.get(id).copied().unwrap_or(0);
         let mut before: BTreeMap<BrokerId, (BrokerId, usize)> = BTreeMap::new();

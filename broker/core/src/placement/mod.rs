@@ -1,9 +1,10 @@
-//! Which brokers should hold and prefer to lead which partitions, when brokers come and go.
+//! Plans replica and leader placement when brokers are added, drained or removed.
 //!
-//! An [`Operation`] is what people ask for. It says which commands do it, and as a [`Plan`] what they move. Which brokers get
-//! what is decided on a `Layout`: what there will be once nothing moves any more.
+//! An [`Operation`] is an administrator's request. Planning it yields the commands that carry it
+//! out, and a [`Plan`] of the resulting moves. Decisions are made on a `Layout`: the placement once
+//! all moves are complete.
 //!
-//! New partitions, and other numbers of replicas, are placed by the commands about topics themselves.
+//! The topic commands themselves place new partitions and handle changes of the replication factor.
 
 mod leaders;
 mod operation;
@@ -21,41 +22,40 @@ pub use self::plan::{Holders, Plan, PlannedMove};
 use crate::ids::{BrokerId, TopicId};
 use crate::metadata::{Duty, Image, Partition, Racks, ReplicaMove};
 
-/// Which brokers are to hold which partitions.
+/// A target placement of all partitions.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 struct Layout {
-    /// Who takes replicas: brokers that are live and not drained.
+    /// Brokers that accept replicas: live and not drained.
     hosts: BTreeSet<BrokerId>,
-    /// Where brokers stand: the replicas of a partition are spread over racks first.
+    /// Spreading a partition over racks takes priority over balancing load.
     racks: Racks,
-    /// How many brokers there are, whether they take replicas or not.
+    /// Number of remaining brokers, whether or not they accept replicas.
     brokers: usize,
-    /// First that with the lowest number of each topic: so what moves is of many topics, and none has all its load in one
-    /// place.
+    /// Sorted by partition index, then topic, so that moves are spread over many topics and no
+    /// topic's load ends up on one broker.
     partitions: Vec<Placed>,
-    /// Whether the first replicas are to lead at once.
+    /// Whether to transfer leadership to the preferred replicas immediately.
     preferred_lead: bool,
 }
 
-/// A partition, and who is to hold it.
+/// A partition and its target replicas.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Placed {
     key: PartitionKey,
-    /// The first is preferred as leader.
+    /// The preferred leader comes first.
     replicas: Vec<BrokerId>,
-    /// It has as many replicas as there are brokers, up to a number: with fewer brokers it has fewer.
+    /// Whether the replica count tracks the number of brokers, up to a limit.
     follows_brokers: bool,
 }
 
 /// There are too few brokers for the replicas of some topics.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct TooFewBrokers {
-    /// The topics.
     topics: BTreeSet<TopicId>,
 }
 
 impl Layout {
-    /// What there will be once everything has moved that is under way.
+    /// Returns the placement once all moves in progress are complete.
     fn of(image: &Image) -> Layout {
         let staying = image
             .brokers()
@@ -78,8 +78,9 @@ impl Layout {
         }
     }
 
-    /// Spreads replicas and leaders evenly over the brokers that take replicas. No other replicas move than those that share a
-    /// rack without need and those that a broker has too many of. Brokers that are drained or down keep theirs.
+    /// Spreads replicas and leaders evenly over the brokers that accept replicas. Moves only
+    /// replicas that needlessly share a rack or are on an overloaded broker. Drained and down
+    /// brokers keep theirs.
     fn balance(&mut self) {
         self.spread_over_racks();
         self.even_replicas();
@@ -87,7 +88,8 @@ impl Layout {
         self.preferred_lead = true;
     }
 
-    /// What has to move. Where the replicas are right and another one leads than is preferred, the leader alone changes.
+    /// Returns the moves that reach this layout. If only the leader differs from the preferred one,
+    /// the move changes just the leader.
     fn moves(&self, image: &Image) -> Vec<ReplicaMove> {
         let is_to_lead = |partition: &Partition, preferred: Option<&BrokerId>| {
             self.preferred_lead
@@ -109,12 +111,12 @@ impl Layout {
         moves.collect()
     }
 
-    /// How many replicas each broker has that takes more.
+    /// Returns the replica count of each broker that accepts replicas.
     fn held(&self) -> BTreeMap<BrokerId, usize> {
         self.count(self.partitions.iter().flat_map(|placed| &placed.replicas))
     }
 
-    /// How many partitions each of them is preferred for.
+    /// Returns the number of preferred leaderships of each broker that accepts replicas.
     fn leads(&self) -> BTreeMap<BrokerId, usize> {
         self.count(
             self.partitions

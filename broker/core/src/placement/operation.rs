@@ -1,4 +1,4 @@
-//! What the people who run a cluster ask of it, and the commands that do it.
+//! Administrative operations on brokers and replicas, and the commands that implement them.
 
 use std::collections::BTreeSet;
 
@@ -11,62 +11,61 @@ use crate::metadata::{
     Applied, Broker, Command, Duty, Image, MoveReplicas, Partition, Refused, ReplicaMove,
 };
 
-/// Something to do with brokers and with what they hold.
+/// An administrative operation on brokers or their replicas.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Operation {
-    /// The broker hands over what it leads, and gets no new replicas.
+    /// Transfers the broker's leaderships and stops placing new replicas on it.
     Drain(BrokerId),
-    /// The broker leads and gets replicas again. What moves away from it stays, and it does not leave any more.
+    /// Lets the broker lead and accept replicas again. Cancels its decommissioning and the moves
+    /// away from it.
     Undrain(BrokerId),
-    /// The broker's replicas move to others. Then it leaves the cluster for good.
+    /// Moves the broker's replicas to others, then removes it from the cluster permanently.
     Decommission(BrokerId),
-    /// Decommissions several brokers, or none of them. No replica moves from one of them to another.
+    /// Decommissions several brokers, all or none. No replica moves between them.
     ScaleIn(Vec<BrokerId>),
-    /// A broker's disk is lost: another one gets its replicas.
+    /// Moves the replicas of a broker with a lost disk to another broker.
     Replace {
-        /// Whose disk is lost.
+        /// The broker whose disk is lost.
         old: BrokerId,
-        /// Who takes its place, see [`successor`]. As long as there is nobody the old one gives up its name, and nothing else
-        /// happens.
+        /// The replacement, see [`successor`]. If `None`, the old broker only releases its node
+        /// name.
         new: Option<BrokerId>,
-        /// Partitions of which nobody else has a complete copy begin again with what is left.
+        /// Whether partitions without another complete copy restart from the remaining data.
         accept_loss: bool,
     },
-    /// Replicas and leaders are spread evenly.
+    /// Spreads replicas and leaders evenly.
     Rebalance,
-    /// Preferred replicas that are in sync lead again. No records move.
+    /// Transfers leadership to preferred replicas that are in sync. No records move.
     ElectPreferredLeaders,
-    /// One partition moves.
+    /// Moves one partition.
     Move(ReplicaMove),
-    /// A broker leads a partition that has no leader. What it does not have is lost.
+    /// Elects a broker as leader of a leaderless partition. Records that it lacks are lost.
     LeadWithLoss {
-        /// The partition.
         partition: PartitionKey,
-        /// Who holds a replica of it.
+        /// Must hold a replica of the partition.
         broker: BrokerId,
     },
 }
 
-/// What is to be done, and what that moves.
+/// The commands for an operation, and the moves they cause.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Planned {
-    /// To be proposed in this order. Each may be repeated.
+    /// Must be proposed in this order. Each is idempotent.
     pub commands: Vec<Command>,
-    /// What they move.
     pub plan: Plan,
 }
 
-/// An image that commands have changed in thought.
+/// A scratch copy of the image, with the commands applied to it so far.
 struct Draft {
     image: Image,
     commands: Vec<Command>,
 }
 
 impl Operation {
-    /// What an operation would do now.
+    /// Plans the operation against the current image.
     ///
     /// # Errors
-    /// When it cannot be done.
+    /// Fails if the operation is not possible.
     pub fn plan(self, image: &Image) -> Result<Planned, Refused> {
         let mut draft = Draft {
             image: image.clone(),
@@ -120,7 +119,7 @@ impl Draft {
         self.apply(Command::SetDuty { broker, duty })
     }
 
-    /// Moves what is not yet as in the layout.
+    /// Adds the moves needed to reach the layout.
     fn reach(&mut self, layout: &Layout) -> Result<(), Refused> {
         self.send(layout.moves(&self.image))
     }
@@ -136,7 +135,7 @@ impl Draft {
     fn drain(&mut self, broker: BrokerId) -> Result<(), Refused> {
         match self.broker(broker)?.duty {
             Duty::Full => self.set_duty(broker, Duty::Drained),
-            // Who leaves leads nothing either.
+            // A leaving broker is already drained.
             Duty::Drained | Duty::Leaving => Ok(()),
         }
     }
@@ -216,8 +215,8 @@ impl Draft {
         known.ok_or(Refused::BrokerNotFound { broker })
     }
 
-    /// Partitions of which all that is committed was on one broker alone, which is down. Brokers that are being
-    /// replaced count as no copy.
+    /// Returns the partitions whose only complete copy is on this broker, which is down. Brokers
+    /// being replaced do not count as copies.
     fn only_on(&self, broker: BrokerId) -> Vec<PartitionKey> {
         let is_given_up = |id: &BrokerId| {
             self.image
@@ -256,7 +255,7 @@ impl Draft {
         }
     }
 
-    /// Some of the topics, and how many more there are.
+    /// Formats the first few topic names and the number of remaining ones.
     fn names(&self, topics: &BTreeSet<TopicId>) -> String {
         const NAMED_MAX: usize = 5;
         let names = topics.iter().filter_map(|id| self.image.topic_by_id(*id));
@@ -267,8 +266,8 @@ impl Draft {
     }
 }
 
-/// Who takes the place of a broker whose disk is lost, if nobody says: the live broker that has its node name now, or else the
-/// only one that holds nothing.
+/// Picks the default replacement for a broker with a lost disk: the live broker that now has its
+/// node name, or else the only one without replicas.
 pub fn successor(image: &Image, old: BrokerId) -> Option<BrokerId> {
     let name = &image.broker(old)?.node_name;
     let live = || image.brokers().filter(|broker| broker.takes_replicas());

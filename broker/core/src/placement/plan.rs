@@ -1,39 +1,38 @@
-//! What a change moves.
+//! The replica and leader changes that an operation causes.
 
 use headwater_log::PartitionKey;
 
 use crate::ids::BrokerId;
 use crate::metadata::{Image, Partition};
 
-/// What moves between two images of one cluster.
+/// The placement difference between two images of one cluster.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Plan {
-    /// By topic and number.
+    /// Sorted by topic and partition.
     pub moves: Vec<PlannedMove>,
 }
 
-/// A partition that gets other replicas or another leader.
+/// A partition whose replicas or leader change.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PlannedMove {
-    /// The partition.
     pub partition: PartitionKey,
-    /// How it is.
+    /// The current placement.
     pub before: Holders,
-    /// How it is once nothing moves.
+    /// The placement once the move is complete.
     pub after: Holders,
 }
 
-/// Who holds and leads a partition.
+/// A partition's replicas and leader.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holders {
-    /// The first is preferred as leader.
+    /// The preferred leader comes first.
     pub replicas: Vec<BrokerId>,
-    /// Who leads, as far as that is known.
+    /// The current or expected leader, if any.
     pub leader: Option<BrokerId>,
 }
 
 impl Plan {
-    /// What commands move that lead from one image to the other.
+    /// Returns the placement changes from `before` to `after`.
     pub fn between(before: &Image, after: &Image) -> Plan {
         let mut moves = Vec::new();
         for (key, partition) in after.all_partitions() {
@@ -59,7 +58,7 @@ impl Holders {
         Holders {
             leader: match partition.moving_to.is_empty() {
                 true => partition.leader,
-                // It leads once they are all in sync.
+                // The first target replica leads once all are in sync.
                 false => replicas.first().copied(),
             },
             replicas,

@@ -1,4 +1,4 @@
-//! Replicas: away from a broker, or evenly over all.
+//! Moves replicas off a broker, or balances them over all brokers.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,11 +7,11 @@ use super::{Layout, Placed, TooFewBrokers};
 use crate::ids::{BrokerId, TopicId};
 
 impl Layout {
-    /// Gives a broker's replicas to those with the fewest, and what it leads to the replicas that lead least. The broker takes
-    /// none any more.
+    /// Moves a broker's replicas to the least loaded brokers, and its leaderships to the replicas
+    /// that lead least. The broker accepts no more replicas.
     ///
     /// # Errors
-    /// When a partition would have fewer replicas than now.
+    /// Fails if a partition would lose a replica.
     pub(super) fn empty(&mut self, broker: BrokerId) -> Result<(), TooFewBrokers> {
         self.hosts.remove(&broker);
         let (brokers, mut held) = (self.brokers, self.held());
@@ -43,10 +43,10 @@ impl Layout {
         }
     }
 
-    /// Gives all replicas of a broker to another one, but for those that this one has already.
+    /// Moves all replicas of `old` to `new`. Those that `new` already has go to other brokers.
     ///
     /// # Errors
-    /// When a partition would have fewer replicas than now.
+    /// Fails if a partition would lose a replica.
     pub(super) fn replace(&mut self, old: BrokerId, new: BrokerId) -> Result<(), TooFewBrokers> {
         for placed in &mut self.partitions {
             if let Some(place) = placed.place_of(old)
@@ -58,7 +58,7 @@ impl Layout {
         self.empty(old)
     }
 
-    /// Moves replicas that share a rack where another rack has none, or fewer.
+    /// Moves replicas that share a rack to racks with fewer of the partition's replicas.
     pub(super) fn spread_over_racks(&mut self) {
         let mut held = self.held();
         let (racks, hosts) = (&self.racks, &self.hosts);
@@ -80,8 +80,8 @@ impl Layout {
         }
     }
 
-    /// Moves replicas from the brokers with the most to those with the fewest, until no two differ by more than one, or racks
-    /// are in the way.
+    /// Moves replicas from the most to the least loaded brokers, until no two differ by more than
+    /// one or rack constraints prevent it.
     pub(super) fn even_replicas(&mut self) {
         let (mut held, mut passed) = (self.held(), Passed::new());
         loop {
@@ -96,13 +96,13 @@ impl Layout {
                     }
                 }
                 None if is_first_look => return,
-                // What could not be given then may be now.
+                // A move that was impossible earlier may be possible now.
                 None => passed.clear(),
             }
         }
     }
 
-    /// A replica that one broker should give to another: by the one with the most to the one with the fewest, if that can be.
+    /// Finds the next replica to move, preferably from the most to the least loaded broker.
     fn next_gift(&self, held: &BTreeMap<BrokerId, usize>, passed: &mut Passed) -> Option<Gift> {
         let mut order: Vec<(usize, BrokerId)> =
             held.iter().map(|(id, held)| (*held, *id)).collect();
@@ -111,7 +111,7 @@ impl Layout {
         givers.sort_by_key(|(held, id)| (Reverse(*held), *id));
         for (most, from) in givers {
             for &(_, to) in order.iter().take_while(|(least, _)| least + 1 < most) {
-                // Leaders stay where they are, if they can.
+                // Prefer moving followers, so that leaders stay in place.
                 for leads in [false, true] {
                     let next = passed.entry((from, to, leads)).or_default();
                     let mut rest = self.partitions.iter().enumerate().skip(*next);
@@ -126,7 +126,8 @@ impl Layout {
         None
     }
 
-    /// Whether a broker can give its replica to another, the first one too if `leads`, and no rack gets more of them.
+    /// Whether the replica on `from` can move to `to` without worsening the rack spread. The
+    /// preferred leader moves only if `include_leaders` is set.
     fn may_give(&self, placed: &Placed, from: BrokerId, to: BrokerId, leads: bool) -> bool {
         let place = placed.place_of(from).filter(|place| leads || *place > 0);
         let Some(place) = place.filter(|_| placed.place_of(to).is_none()) else {
@@ -137,11 +138,11 @@ impl Layout {
     }
 }
 
-/// Up to where the partitions were looked through for one that a broker can give to another, the first replicas too or not.
+/// Scan position in the partitions for each `(from, to, include_leaders)`.
 type Passed = BTreeMap<(BrokerId, BrokerId, bool), usize>;
 
 struct Gift {
-    /// Of the partition in the layout.
+    /// Index of the partition in the layout.
     index: usize,
     from: BrokerId,
     to: BrokerId,
@@ -159,7 +160,8 @@ impl Placed {
         self.replicas.iter().position(|id| *id == broker)
     }
 
-    /// Prefers the replica that leads least, of those that are counted.
+    /// Makes the replica with the fewest leaderships the preferred leader, among the brokers in
+    /// `leader_counts`.
     fn prefer_least(&mut self, leads: &mut BTreeMap<BrokerId, usize>) {
         let counted = self.replicas.iter().enumerate();
         let counted = counted.filter_map(|(place, id)| Some((*leads.get(id)?, *id, place)));
@@ -169,14 +171,14 @@ impl Placed {
         }
     }
 
-    /// The other replicas.
+    /// Returns the replicas except the one at this position.
     fn without(&self, place: usize) -> Vec<BrokerId> {
         let mut others = self.replicas.clone();
         others.remove(place);
         others
     }
 
-    /// Another broker takes the place of the one that is there.
+    /// Replaces the replica at this position.
     fn put(&mut self, place: usize, broker: BrokerId) {
         if let Some(replica) = self.replicas.get_mut(place) {
             *replica = broker;

@@ -1,4 +1,4 @@
-//! What a layout becomes, and what that moves.
+//! Balancing and evacuating layouts, and the resulting moves.
 
 mod operations;
 
@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::*;
 
-/// Partitions of one topic on some of the brokers from 1 on, of which those that are named take no replicas.
+/// One topic's partitions on brokers numbered from 1. The `closed` brokers accept no replicas.
 fn layout(brokers: u32, closed: &[u32], partitions: Vec<Vec<u32>>) -> Layout {
     let placed = |(index, replicas): (u32, Vec<u32>)| Placed {
         key: PartitionKey {
@@ -112,7 +112,7 @@ fn a_replacement_takes_over_everything() {
     assert_eq!(replicas(&layout), [vec![1, 2, 4], vec![4, 1], vec![1, 2]]);
 }
 
-/// The first half of the brokers stands in one rack, the others in another.
+/// Puts the first half of the brokers in one rack, and the rest in another.
 fn in_two_racks(mut layout: Layout) -> Layout {
     let rack = |id: u32| {
         if id <= layout.brokers as u32 / 2 {
@@ -139,7 +139,8 @@ fn replicas_that_share_a_rack_move_to_another() {
     assert_eq!(replicas(&layout), [[2, 4], [3, 2], [4, 2], [2, 3]]);
 }
 
-/// Up to 7 brokers, some of which take no replicas, and partitions with 1 to 3 replicas anywhere.
+/// Up to 7 brokers, some of which accept no replicas, and randomly placed partitions with 1 to 3
+/// replicas.
 fn layouts() -> impl Strategy<Value = Layout> {
     (3..8_u32).prop_flat_map(|brokers| {
         let ids: Vec<u32> = (1..=brokers).collect();
@@ -151,7 +152,8 @@ fn layouts() -> impl Strategy<Value = Layout> {
     })
 }
 
-/// Each partition has as many replicas as before, all on different brokers; who got one takes replicas.
+/// Checks that each partition keeps its replica count on distinct brokers, and that only accepting
+/// brokers gained replicas.
 fn check_sound(before: &Layout, after: &Layout) {
     for (before, placed) in before.partitions.iter().zip(&after.partitions) {
         let distinct: BTreeSet<_> = placed.replicas.iter().collect();
@@ -163,7 +165,7 @@ fn check_sound(before: &Layout, after: &Layout) {
 
 proptest! {
     #[test]
-    fn balanced_is_even_and_moves_no_more_than_it_must(before in layouts()) {
+    fn balancing_is_even_and_minimal(before in layouts()) {
         let mut after = before.clone();
         after.balance();
         check_sound(&before, &after);
@@ -181,7 +183,7 @@ proptest! {
     }
 
     #[test]
-    fn each_rack_has_a_replica_where_that_can_be(before in layouts()) {
+    fn each_rack_has_a_replica_if_possible(before in layouts()) {
         let before = in_two_racks(before);
         let mut after = before.clone();
         after.balance();
@@ -217,7 +219,7 @@ proptest! {
     }
 
     #[test]
-    fn emptied_is_empty_and_nothing_else_moves(before in layouts(), broker in 1..8_u32) {
+    fn evacuation_moves_only_that_brokers_replicas(before in layouts(), broker in 1..8_u32) {
         let broker = BrokerId(broker);
         let mut after = before.clone();
         if after.empty(broker).is_ok() {

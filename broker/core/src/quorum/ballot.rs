@@ -1,4 +1,4 @@
-//! Term and vote, on the disk before anybody hears of them.
+//! Raft's hard state: the term and vote, persisted before any message reveals them.
 
 use std::path::Path;
 
@@ -10,8 +10,8 @@ use crate::metadata::{MarkFile, MarkState, MetadataError, damaged};
 
 pub(super) const FILE: &str = "metadata/vote";
 
-/// The present term, and who was given this broker's vote in it. The file has the form of the log's mark: the term in the
-/// place of the generation, the candidate in that of the end.
+/// The current term and this broker's vote in it. The file reuses the sync mark's format, with the
+/// term as generation and the candidate as end.
 pub(super) struct Ballot {
     file: MarkFile,
     term: u64,
@@ -19,7 +19,7 @@ pub(super) struct Ballot {
 }
 
 impl Ballot {
-    /// Begins with term 0, in which nobody stands.
+    /// Creates the file at term 0, in which no broker campaigns.
     pub(super) fn create(disk: &dyn Disk) -> Result<Ballot, MetadataError> {
         Ballot::create_in_term(disk, 0)
     }
@@ -37,7 +37,7 @@ impl Ballot {
         })
     }
 
-    /// Reads what was promised.
+    /// Reads the persisted term and vote.
     pub(super) fn open(disk: &dyn Disk) -> Result<Ballot, MetadataError> {
         let (mut file, state) = MarkFile::open(disk, Path::new(FILE))?;
         match state {
@@ -59,19 +59,19 @@ impl Ballot {
         self.term
     }
 
-    /// Goes on to a later term.
+    /// Advances to a later term and clears the vote.
     pub(super) fn enter(&mut self, term: u64) {
         assert!(term > self.term, "terms only rise");
         self.term = term;
         self.candidate = None;
     }
 
-    /// Gives the vote of this term, if nobody else has it.
+    /// Votes for `candidate`. Returns `false` if this term's vote went to another broker.
     pub(super) fn give(&mut self, candidate: BrokerId) -> bool {
         *self.candidate.get_or_insert(candidate) == candidate
     }
 
-    /// Makes durable what was decided since.
+    /// Persists the term and vote if they changed.
     pub(super) fn save(&mut self) -> Result<(), MetadataError> {
         let candidate = self.candidate.map_or(0, |candidate| candidate.0.into());
         let saved = self.file.mark();

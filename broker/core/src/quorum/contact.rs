@@ -1,26 +1,29 @@
-//! When brokers have heard each other.
+//! Tracks when brokers last exchanged messages.
 
 use super::message::{Body, Message};
 
-/// What is known of the connection with another broker.
+/// Timestamps of the message exchange with one peer.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Contact {
-    /// When its last message came, by this broker's clock.
+    /// Local arrival time of the peer's last message.
     heard_ms: Option<u64>,
-    /// When that was sent, by its clock.
+    /// Send time of that message, by the peer's clock.
     last_sent_ms: u64,
-    /// Arrival of its last response. Unlike a request, a response proves that it receives messages too.
+    /// Local arrival time of the peer's last response. Unlike a request, a response proves that the
+    /// peer also receives messages.
     responded_ms: Option<u64>,
-    /// When that response was sent, by its clock.
+    /// Send time of that response, by the peer's clock.
     response_sent_ms: u64,
-    /// When this broker sent the message that the other one had got last when it sent its own last one.
+    /// The local send time echoed in the peer's last message.
     echo_ms: Option<u64>,
-    /// When this broker sent the last message that the other one has surely got, by this broker's clock.
+    /// The highest `echo_ms`: local send time of the latest message that the peer has certainly
+    /// received.
     confirmed_ms: Option<u64>,
 }
 
 impl Contact {
-    /// A message has come. Who is in a later term than this broker may have heard it and follow somebody else all the same.
+    /// Records an incoming message. An echo from a later term does not count, since that peer may
+    /// already follow another leader.
     pub(super) fn heard(&mut self, now_ms: u64, term: u64, message: &Message) {
         self.heard_ms = Some(now_ms);
         self.last_sent_ms = message.sent_ms;
@@ -28,7 +31,7 @@ impl Contact {
             self.responded_ms = Some(now_ms);
             self.response_sent_ms = message.sent_ms;
         }
-        // What an earlier process of this broker has sent may lie ahead of this one's clock.
+        // An echo of an earlier process's message may be ahead of this process's clock.
         let counts = message.term <= term && (1..=now_ms).contains(&message.echo_ms);
         self.echo_ms = counts.then_some(message.echo_ms);
         self.confirmed_ms = self.confirmed_ms.max(self.echo_ms);

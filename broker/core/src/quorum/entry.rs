@@ -8,39 +8,39 @@ use super::voters::Voters;
 use crate::metadata::{Command, MetadataError, WireError, decode_command, newer, unreadable};
 use crate::pb::quorum as pb;
 
-/// Where an entry is. Two different entries never have the same position.
+/// An entry's term and index, which identify it uniquely.
 ///
-/// Of two logs the one with the later last position knows more.
+/// Of two logs, the one with the greater last position is more up to date.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Position {
-    /// Number of the leadership that wrote it.
+    /// The term of the leader that wrote the entry.
     pub term: u64,
-    /// Its place in the log, from 1.
+    /// Starts at 1.
     pub index: u64,
 }
 
-/// An entry, the same on every broker.
+/// A log entry, identical on every broker.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Entry {
     pub(super) term: u64,
-    /// CRC-32C of the checksum before, the index, the term and the payload: two logs that agree in one agree in all
-    /// before it.
+    /// CRC-32C of the previous checksum, the index, the term and the payload. Two logs that agree
+    /// on it agree on all earlier entries.
     pub(super) checksum: u32,
     payload: Bytes,
 }
 
-/// What an entry says.
+/// The content of an entry.
 pub(super) enum Payload {
-    /// A leadership begins.
+    /// The no-op entry that a new leader appends.
     Begin,
-    /// Others vote, from here on.
+    /// A membership change, effective from this entry on.
     Voters(Voters),
     /// A command in its persisted form.
     Command(Bytes),
 }
 
 impl Entry {
-    /// The entry at `at`, behind one with the checksum `before`.
+    /// Creates the entry at `at`, chained to `previous_checksum`.
     pub(super) fn new(at: Position, before: u32, payload: Payload) -> Entry {
         let (command, voters) = match payload {
             Payload::Begin => (None, None),
@@ -55,7 +55,7 @@ impl Entry {
         }
     }
 
-    /// Whether it is the entry with this index behind one with the checksum `before`.
+    /// Whether the entry's checksum matches this index and `previous_checksum`.
     pub(super) fn follows(&self, index: u64, before: u32) -> bool {
         let at = Position {
             term: self.term,
@@ -68,14 +68,14 @@ impl Entry {
         self.payload.len()
     }
 
-    /// The command, if it holds one.
+    /// Decodes the command, if the entry holds one.
     pub(super) fn command(&self) -> Result<Option<Command>, MetadataError> {
         let command = self.read()?.command;
         let command = command.map(|command| decode_command(&command)).transpose();
         command.map_err(unread)
     }
 
-    /// Who votes from here on, if it says so.
+    /// Decodes the new voters, if the entry is a membership change.
     pub(super) fn voters(&self) -> Result<Option<Voters>, MetadataError> {
         Ok(self.read()?.voters.map(Voters::from))
     }
@@ -85,7 +85,7 @@ impl Entry {
     }
 }
 
-/// What an entry says cannot be understood, although its checksum is right.
+/// Converts the failure to decode an entry whose checksum is valid.
 pub(super) fn unread(error: WireError) -> MetadataError {
     match error {
         WireError::Newer { what, found, known } => newer(what, found, known),

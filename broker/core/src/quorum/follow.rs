@@ -1,4 +1,4 @@
-//! Following: taking over the leader's log.
+//! The follower role: replicates the leader's log.
 
 use super::contact::Contact;
 use super::message::{Body, Snapshot};
@@ -8,7 +8,8 @@ use crate::metadata::{Image, MetadataError, unreadable};
 use crate::quorum::entry::Entry;
 
 impl Quorum {
-    /// Whether `from` leads under this term and is to be followed. Who leads under an earlier one is told the present one.
+    /// Becomes a follower of `from` if its term is current, and returns whether it did. A stale
+    /// leader is sent the current term.
     pub(super) fn is_led_by(&mut self, context: &Context, from: BrokerId, term: u64) -> bool {
         let present = self.ballot.term();
         if term < present {
@@ -26,7 +27,7 @@ impl Quorum {
         true
     }
 
-    /// Takes entries behind `previous`.
+    /// Handles AppendEntries: appends the entries after `previous`.
     pub(super) fn append(
         &mut self,
         context: &Context,
@@ -35,7 +36,7 @@ impl Quorum {
         entries: Vec<Entry>,
         committed: u64,
     ) -> Result<(), MetadataError> {
-        // What the image holds is committed, so it agrees.
+        // Entries in the snapshot are committed, so they match the leader's.
         let start = self.log.start();
         let held = start.index.saturating_sub(previous.index);
         let previous = if held > 0 { start } else { previous };
@@ -50,7 +51,7 @@ impl Quorum {
             && parting <= self.committed
         {
             return Err(unreadable(
-                "the leader has another entry in the place of a committed one",
+                "the leader's log conflicts with a committed entry",
             ));
         }
         if !self.log.take_from(previous, entries)? {
@@ -59,7 +60,7 @@ impl Quorum {
             return Ok(());
         }
         self.committed = self.committed.max(committed.min(last));
-        // Only a leader that has committed something itself knows all that is.
+        // A leader's commit index is only current once it has committed an entry of its own term.
         let newest = self.log.position(committed.min(last));
         if committed <= last && newest.is_some_and(|at| at.term == self.ballot.term()) {
             let asked_ms = self.contacts.get(&from).and_then(Contact::echo_ms);
@@ -74,7 +75,7 @@ impl Quorum {
         id(&self.image).is_some_and(|own| Some(own) != id(image))
     }
 
-    /// Takes the leader's image.
+    /// Handles InstallSnapshot.
     pub(super) fn install(
         &mut self,
         context: &Context,
@@ -84,7 +85,8 @@ impl Quorum {
     ) -> Result<(), MetadataError> {
         let Snapshot { last, .. } = snapshot;
         if self.log.position(last.index) == Some(*last) {
-            // This log leads to that very image. What lies behind it may count for a majority and stays.
+            // The log already contains the snapshot's last entry. Keep later entries, which may
+            // count towards a majority.
             self.committed = self.committed.max(last.index);
         } else if last.index > self.committed {
             self.log.install(snapshot)?;

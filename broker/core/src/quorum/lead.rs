@@ -1,4 +1,4 @@
-//! Leading: bringing the log to all others, and saying what is committed.
+//! The leader role: replicates the log and advances the commit index.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,13 +12,13 @@ use crate::limits::{
     QUORUM_APPEND_BYTES_MAX, QUORUM_BEAT_MS, QUORUM_INSTALL_MS, QUORUM_SESSION_MS,
 };
 
-/// What a leader knows.
+/// The volatile state of a leader.
 pub(super) struct Leading {
     pub(super) since_ms: u64,
-    /// Index of the entry with which the leadership began. Once it is committed all before it is.
+    /// Index of this term's no-op entry. Committing it commits all earlier entries.
     pub(super) begun: u64,
     pub(super) followers: BTreeMap<BrokerId, Follower>,
-    /// When the metadata was last asked to fence a broker, or to retire it.
+    /// Time of the last proposal to fence or retire each broker.
     pub(super) judged_ms: BTreeMap<BrokerId, u64>,
     /// Time of the last proposal to raise the feature level.
     pub(super) raise_proposed_ms: Option<u64>,
@@ -27,25 +27,26 @@ pub(super) struct Leading {
     pub(super) failed_transfer: Option<(BrokerId, u64)>,
 }
 
-/// How far another broker is.
+/// The leader's replication state for one follower.
 pub(super) struct Follower {
-    /// Its log agrees with the leader's up to this index.
+    /// The highest index known to match the leader's log.
     pub(super) has: u64,
-    /// The first index that was not sent to it.
+    /// The next index to send.
     next: u64,
-    /// It was told that this is committed.
+    /// The commit index last sent.
     told: u64,
     sent_ms: Option<u64>,
-    /// When an image was sent to it that it has not confirmed yet.
+    /// Send time of a snapshot that is not yet acknowledged.
     installing_since_ms: Option<u64>,
 }
 
-/// A voter as the leader sees it.
+/// A voter's progress as seen by the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Progress {
-    /// Arrival of its last response, by the leader's monotonic clock in milliseconds.
+    /// Arrival of the voter's last response, by the leader's monotonic clock.
     pub responded_ms: Option<u64>,
-    /// Committed entries that it lacks; `None` until it has acknowledged an entry to this leader.
+    /// Number of committed entries that the voter lacks. `None` until it has acknowledged an entry
+    /// to this leader.
     pub lag: Option<u64>,
 }
 
@@ -82,7 +83,7 @@ impl Quorum {
         });
     }
 
-    /// A follower says how far it is.
+    /// Handles a follower's response to an append or snapshot.
     pub(super) fn appended(
         &mut self,
         context: &Context,
@@ -108,14 +109,16 @@ impl Quorum {
             follower.next = follower.next.max(has + 1);
             follower.installing_since_ms = None;
         } else if follower.installing_since_ms.is_none() {
-            // Also below what it has confirmed: its disk may be an old copy.
+            // This may go below an earlier acknowledgement, because the follower's disk may have
+            // been restored from an old copy.
             follower.has = follower.has.min(has);
             follower.next = has + 1;
         }
     }
 
-    /// What a majority has on its disks is committed, once an entry of this very leadership is among it: those of earlier ones
-    /// could still be replaced (section 5.4.2 of the Raft paper).
+    /// Advances the commit index to what a majority has persisted, provided that includes an entry
+    /// of the current term. Entries of earlier terms could still be overwritten (section 5.4.2 of
+    /// the Raft paper).
     pub(super) fn commit(&mut self) {
         let Role::Leader(leading) = &self.role else {
             return;
@@ -131,14 +134,14 @@ impl Quorum {
         }
     }
 
-    /// Sends the others what they lack, and a sign of life now and then.
+    /// Sends missing entries and periodic heartbeats to all other brokers.
     pub(super) fn spread(&mut self, context: &Context) {
         let Role::Leader(leading) = &self.role else {
             return;
         };
         let mut others: BTreeSet<BrokerId> = self.image.brokers().map(|broker| broker.id).collect();
         others.extend(self.log.voters().all());
-        // Who was retired and still runs hears of it.
+        // Include retired brokers that still run, so that they learn of their retirement.
         let is_heard = |id: &&BrokerId| {
             let heard_ms = self.contacts.get(id).and_then(Contact::heard_ms);
             heard_ms.is_some_and(|ms| context.now_ms.saturating_sub(ms) < QUORUM_SESSION_MS)
@@ -159,7 +162,7 @@ impl Quorum {
         let last = self.log.last();
         let follower = leading.followers.entry(to).or_insert(Follower {
             has: 0,
-            // The answer says how far it really is.
+            // Optimistic: the response corrects it.
             next: last.index + 1,
             told: 0,
             sent_ms: None,

@@ -1,4 +1,4 @@
-//! The quorum's log on one broker: a snapshot, and the entries behind it, in memory and on the disk.
+//! One broker's Raft log: a snapshot and the entries after it, in memory and on disk.
 
 use std::sync::Arc;
 
@@ -15,23 +15,24 @@ use crate::metadata::{
 };
 use crate::pb::quorum as pb;
 
-/// What [`Log::save`] has not been called for may still change.
+/// Changes are not durable until [`Log::save`].
 pub(super) struct Log {
     file: EntryLog,
-    /// Where the snapshot stands: the first entry comes behind it.
+    /// Position of the snapshot. The first entry follows it.
     start: Position,
     start_checksum: u32,
     entries: Vec<Entry>,
-    /// How many of them are on the disk as they are here.
+    /// Number of leading entries that are identical on disk.
     saved: usize,
-    /// How many entries the file has.
+    /// Number of entries in the file.
     in_file: usize,
-    /// Who votes, by the index from which on. Never empty: the first as of the snapshot.
+    /// Voter configurations with the index at which each takes effect. Never empty: the first is
+    /// the snapshot's.
     voters: Vec<(u64, Voters)>,
 }
 
 impl Log {
-    /// Reads the log and its image.
+    /// Opens the log and decodes its snapshot.
     pub(super) fn open(disk: Arc<dyn Disk>) -> Result<(Log, Image), MetadataError> {
         let opened = EntryLog::open(disk, read)?;
         let (file, (snapshot, entries)) =
@@ -51,7 +52,7 @@ impl Log {
         Ok((log, image))
     }
 
-    /// Makes a log that knows nothing.
+    /// Creates an empty log.
     pub(super) fn create(disk: Arc<dyn Disk>, image: &Image) -> Result<Log, MetadataError> {
         let snapshot = Snapshot {
             last: Position::default(),
@@ -76,7 +77,7 @@ impl Log {
         }
     }
 
-    /// Where the snapshot stands.
+    /// Returns the position of the snapshot.
     pub(super) fn start(&self) -> Position {
         self.start
     }
@@ -94,7 +95,7 @@ impl Log {
         last.map_or(self.start_checksum, |last| last.checksum)
     }
 
-    /// Where the entry with this index stands in `entries`.
+    /// Converts a log index to an index into `entries`.
     fn place(&self, index: u64) -> Option<usize> {
         usize::try_from(index.checked_sub(self.start.index + 1)?).ok()
     }
@@ -103,7 +104,8 @@ impl Log {
         self.entries.get(self.place(index)?)
     }
 
-    /// The position with this index; `None` before the snapshot and behind the end.
+    /// Returns the position with this index, or `None` if it is before the snapshot or after the
+    /// end.
     pub(super) fn position(&self, index: u64) -> Option<Position> {
         if index == self.start.index {
             return Some(self.start);
@@ -112,7 +114,7 @@ impl Log {
         Some(Position { term, index })
     }
 
-    /// Entries from this index on, as many as `bytes_max` holds and at least one if there is any.
+    /// Returns entries from `index` on, up to `bytes_max`, but at least one if any exists.
     pub(super) fn entries_from(&self, index: u64, bytes_max: usize) -> Vec<Entry> {
         let place = self.place(index).unwrap_or(usize::MAX);
         let mut bytes = 0;
@@ -125,7 +127,7 @@ impl Log {
         entries.iter().take_while(fits).cloned().collect()
     }
 
-    /// Who votes: those of the last entry that says so, committed or not.
+    /// Returns the latest voter configuration in the log, committed or not.
     pub(super) fn voters(&self) -> &Voters {
         let last = self.voters.last();
         &last.expect("the snapshot names voters").1
@@ -136,12 +138,12 @@ impl Log {
         self.voters.iter().rev().nth(1).map(|(_, voters)| voters)
     }
 
-    /// From where on the present voters vote.
+    /// Returns the index at which the current voters took effect.
     pub(super) fn voters_since(&self) -> u64 {
         self.voters.last().map_or(0, |(since, _)| *since)
     }
 
-    /// Adds an entry of this broker's own leadership.
+    /// Appends an entry as leader.
     pub(super) fn push(&mut self, term: u64, payload: Payload) -> Position {
         let at = Position {
             term,
@@ -155,7 +157,7 @@ impl Log {
         at
     }
 
-    /// The first index at which these entries, behind `previous`, differ from those that are here.
+    /// Returns the first index at which `entries`, which follow `previous`, conflict with this log.
     pub(super) fn parting(&self, previous: Position, entries: &[Entry]) -> Option<u64> {
         let differs = |(index, entry): &(u64, &Entry)| {
             let known = self.entry(*index);
@@ -165,8 +167,9 @@ impl Log {
         numbered.find(differs).map(|(index, _)| index)
     }
 
-    /// Takes the leader's entries behind `previous`, which is here. Where others are in their place, those and all behind
-    /// them go. `false` if an entry is not what its leader has written; it and those behind it are not taken.
+    /// Appends the leader's entries after `previous`, which must be in this log. A conflicting
+    /// entry and all after it are truncated. Returns `false` at the first entry with a wrong
+    /// checksum, dropping it and the rest.
     pub(super) fn take_from(
         &mut self,
         previous: Position,
@@ -195,15 +198,15 @@ impl Log {
         Ok(())
     }
 
-    /// Takes the entries from this index on away.
+    /// Removes the entries from `index` on.
     fn cut(&mut self, index: u64) {
-        let place = self.place(index).expect("an entry that is here");
+        let place = self.place(index).expect("the entry is in the log");
         self.entries.truncate(place);
         self.saved = self.saved.min(place);
         self.voters.retain(|(since, _)| *since < index);
     }
 
-    /// Makes the log on the disk what it is here.
+    /// Persists all in-memory changes.
     pub(super) fn save(&mut self) -> Result<(), MetadataError> {
         if self.in_file > self.saved {
             self.file.truncate(self.saved)?;
@@ -217,7 +220,7 @@ impl Log {
         Ok(())
     }
 
-    /// The entries from this place on, as the file has them.
+    /// Encodes the entries from slot `from` on.
     fn frames(&self, from: usize) -> Vec<(u64, Vec<u8>)> {
         let numbered = (self.start.index + 1..).zip(&self.entries).skip(from);
         numbered
@@ -225,20 +228,20 @@ impl Log {
             .collect()
     }
 
-    /// The image as of `applied`, for a broker that lacks entries which are gone here.
+    /// Builds a snapshot at `applied`, for a follower that needs compacted entries.
     pub(super) fn snapshot(&self, applied: u64, image: &Image) -> Snapshot {
         let known = |(since, _): &&(u64, Voters)| *since <= applied;
         let voters = self.voters.iter().rev().find(known);
         let entry = self.entry(applied);
         Snapshot {
-            last: self.position(applied).expect("what is applied is here"),
+            last: self.position(applied).expect("applied entries are in the log"),
             checksum: entry.map_or(self.start_checksum, |entry| entry.checksum),
             voters: voters.map(|(_, voters)| voters.clone()).unwrap_or_default(),
             image: encode_image(image).into(),
         }
     }
 
-    /// Puts an image in the place of the entries that it holds, once they take much room.
+    /// Replaces the applied entries with a snapshot once the log is large enough.
     pub(super) fn compact_if_long(
         &mut self,
         applied: u64,
@@ -248,7 +251,7 @@ impl Log {
             return Ok(());
         }
         let snapshot = self.snapshot(applied, image);
-        let kept = self.place(applied + 1).expect("it is behind the start");
+        let kept = self.place(applied + 1).expect("the applied index is after the snapshot");
         let bytes = pb::Snapshot::from(&snapshot).encode_to_vec();
         let frames = self.frames(kept);
         if self.file.compact(applied, &bytes, &frames)? {
@@ -268,7 +271,7 @@ impl Log {
         self.file.compact_bytes = bytes;
     }
 
-    /// Puts the leader's image in the place of everything that is here.
+    /// Replaces the whole log with the leader's snapshot.
     pub(super) fn install(&mut self, snapshot: &Snapshot) -> Result<(), MetadataError> {
         replace(&mut self.file, snapshot)?;
         self.start = snapshot.last;
@@ -280,7 +283,8 @@ impl Log {
     }
 }
 
-/// Puts the quorum's log in the place of that of a broker that was alone. Its positions go on where revisions were.
+/// Replaces a standalone broker's log with a Raft log, whose indexes continue from the last
+/// revision.
 pub(super) fn found(
     file: &mut EntryLog,
     image: &Image,
@@ -306,7 +310,7 @@ fn replace(file: &mut EntryLog, snapshot: &Snapshot) -> Result<(), MetadataError
 fn read(contents: &Contents<'_>) -> Result<(Snapshot, Vec<Entry>), MetadataError> {
     let bytes = |message: &[u8]| Bytes::copy_from_slice(message);
     if contents.format != Format::Quorum {
-        return Err(unreadable("it is the log of a broker that is alone"));
+        return Err(unreadable("it is the log of a standalone broker"));
     }
     let first = &contents.snapshot;
     let snapshot = pb::Snapshot::decode(bytes(first.frame.message));

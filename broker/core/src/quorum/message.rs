@@ -1,4 +1,4 @@
-//! What brokers of the quorum tell each other.
+//! Raft messages between brokers.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -9,46 +9,47 @@ use crate::metadata::WireError;
 use crate::pb::quorum as pb;
 use crate::pb::quorum::raft_message::Body as Kind;
 
-/// One message. It may get lost, come twice, or after later ones.
+/// A Raft message. It may be lost, duplicated or reordered.
 #[derive(Clone, Debug)]
 pub struct Message {
-    /// The sender's term, or the one that it asks for.
+    /// The sender's term, or the term it is campaigning for.
     pub(super) term: u64,
-    /// When it was sent, by the sender's clock.
+    /// Send time, by the sender's clock.
     pub(super) sent_ms: u64,
-    /// [`Message::sent_ms`] of the receiver's last message that the sender has got; 0 if there was none.
+    /// [`Message::sent_ms`] of the last message that the sender got from the receiver, or 0 if
+    /// none.
     pub(super) echo_ms: u64,
     pub(super) body: Body,
 }
 
 #[derive(Clone, Debug)]
 pub(super) enum Body {
-    /// May the sender lead? In a trial it only asks whether it would be elected.
+    /// Requests a vote. A pre-vote only checks whether the sender would win.
     AskVote {
         last: Position,
         is_trial: bool,
-        /// The leader has asked for this election, so voters that still hear it vote too.
+        /// The leader requested this election, so voters that still hear from it vote too.
         is_transfer: bool,
     },
-    /// The answer.
+    /// The response to a vote request.
     Vote { is_granted: bool, is_trial: bool },
-    /// The leader's entries behind `previous`, perhaps none.
+    /// AppendEntries: the entries after `previous`, or none for a heartbeat.
     Append {
         previous: Position,
         entries: Vec<Entry>,
-        /// Index of the last entry that is committed.
+        /// The leader's commit index.
         committed: u64,
     },
-    /// The leader's image, in the place of entries that it does not have any more.
+    /// InstallSnapshot: replaces entries that the leader has compacted.
     Install(Snapshot),
-    /// The sender's log agrees with the leader's up to the index `has`, and what lies behind it was not taken if
-    /// `is_refused`.
+    /// The response to an append or snapshot. The sender's log matches the leader's up to
+    /// `match_index`. If `is_refused`, the entries were not appended.
     Appended { has: u64, is_refused: bool },
     /// The leader asks the receiver to campaign at once. Only for brokers that support feature level 7.
     TimeoutNow,
 }
 
-/// An image, and where in the log it stands.
+/// An encoded image and its position in the log.
 #[derive(Clone, Debug)]
 pub(super) struct Snapshot {
     pub(super) last: Position,
@@ -58,7 +59,7 @@ pub(super) struct Snapshot {
 }
 
 impl Message {
-    /// The form in which it travels.
+    /// Encodes the message for the network.
     pub fn encode(&self) -> Vec<u8> {
         let kind = match &self.body {
             Body::AskVote {
@@ -104,11 +105,11 @@ impl Message {
         envelope.encode_to_vec()
     }
 
-    /// Reads what [`Message::encode`] has made.
+    /// Decodes the output of [`Message::encode`].
     pub fn decode(bytes: Bytes) -> Result<Message, WireError> {
         let envelope = pb::RaftMessage::decode(bytes)?;
         let kind = envelope.body.ok_or_else(|| {
-            WireError::Malformed("a message of the quorum says nothing that is known".to_owned())
+            WireError::Malformed("a quorum message has an unknown kind".to_owned())
         })?;
         let body = match kind {
             Kind::VoteRequest(ask) => Body::AskVote {

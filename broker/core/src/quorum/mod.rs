@@ -1,24 +1,27 @@
-//! How several brokers agree on the metadata: Raft, as a function of time, messages and a disk.
+//! Raft consensus on the metadata, as a function of time, messages and a disk.
 //!
-//! One broker leads the quorum. It puts each [`Command`] at the end of a log that all brokers
-//! copy; what a majority of the [`Voters`] has on its disks is committed, and each broker applies it to its own
-//! [`Image`]. Refused commands are in the log as well and change nothing, so every broker knows for itself what became of
-//! each command.
+//! The leader appends each [`Command`] to a log that all brokers replicate. An entry is committed
+//! once a majority of the [`Voters`] has it on disk, and each broker then applies it to its own
+//! [`Image`]. Rejected commands are in the log too and change nothing, so every broker derives each
+//! command's result itself.
 //!
 //! ```text
 //!   start        applied = committed            end
-//!     |  entries that changed the |  on the way to a  |
+//!     |  entries applied to the   |  not yet on a     |
 //!     |  image                    |  majority         |
 //! ```
 //!
-//! Brokers that do not vote learn: they copy the log like all others. Once enough of them have caught up, the leader makes
-//! them voters, from one to three in one step and from three to five: two voters would be worse than one.
+//! Non-voting brokers are learners, which replicate the log too. Once enough have caught up, the
+//! leader promotes them, from one voter straight to three and from three to five: two voters would
+//! be less available than one.
 //!
-//! A [`Quorum`] changes only inside [`Quorum::turn`]. What a turn answers has been synced in it: votes, terms and entries.
-//! Every message says when it was sent and which of the other side's has come last, so that each broker knows until when
-//! the quorum has surely heard it ([`Status::confirmed_ms`]).
+//! A [`Quorum`] changes only inside [`Quorum::turn`], which syncs votes, terms and entries before
+//! it returns its outputs. Every message carries its send time and echoes that of the peer's latest
+//! message, so each broker knows the latest time at which the quorum certainly heard from it
+//! ([`Status::confirmed_ms`]).
 //!
-//! `docs/format/metadata.md` has the files, `tests/` a cluster on bad disks and networks.
+//! `docs/format/metadata.md` describes the files. `tests/` runs a cluster on faulty disks and
+//! networks.
 
 mod ballot;
 mod contact;
@@ -62,112 +65,104 @@ use crate::metadata::{
 };
 use crate::replica::Ticket;
 
-/// What a broker of the quorum is told.
+/// An input to the Raft state machine.
 #[derive(Debug)]
 pub enum Input {
-    /// Another broker says something.
+    /// A message from another broker.
     Message {
-        /// Who.
         from: BrokerId,
-        /// What.
         message: Message,
     },
-    /// A command is to be decided.
+    /// Proposes a command.
     Propose {
-        /// For the answer.
+        /// Identifies the proposal in the outputs.
         ticket: Ticket,
-        /// What.
         command: EncodedCommand,
     },
 }
 
-/// What follows from a turn.
+/// An output of a Raft step.
 #[derive(Debug)]
 pub enum Output {
-    /// Tell another broker, if it can be reached.
+    /// Sends a message to another broker, best effort.
     Send {
-        /// Whom.
         to: BrokerId,
-        /// What.
         message: Message,
     },
-    /// The command stands in the log. It counts once [`Output::Decided`] names this very position.
+    /// The command was appended to the log. It takes effect only if [`Output::Decided`] reports
+    /// exactly this position.
     Placed {
-        /// Of the proposal.
         ticket: Ticket,
-        /// Where.
         at: Position,
     },
-    /// This broker does not lead the quorum, so it has done nothing.
+    /// The proposal was dropped, because this broker is not the leader.
     NotLeader {
-        /// Of the proposal.
         ticket: Ticket,
-        /// Who leads, if that is known.
+        /// The current leader, if known.
         leader: Option<BrokerId>,
     },
-    /// An entry is committed. If another one of a lower term was placed here or behind, that is lost for good.
+    /// An entry is committed. Any proposal of a lower term at this index or after it is lost.
     Decided {
-        /// Where.
         at: Position,
-        /// What became of the command; `None` if the entry is none.
+        /// The command's result, or `None` if the entry is not a command.
         result: Option<Result<Applied, Refused>>,
     },
 }
 
-/// What surrounds a turn.
+/// The time and randomness for one step.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
-    /// The monotonic clock, in milliseconds.
+    /// Monotonic time.
     pub now_ms: u64,
-    /// A random number.
+    /// Randomizes the election timeout.
     pub random: u64,
 }
 
-/// How the quorum stands, as this broker knows it.
+/// This broker's view of the quorum.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Status {
-    /// Number of the present leadership.
+    /// The current Raft term.
     pub term: u64,
-    /// Who leads, if that is known.
+    /// The current leader, if known.
     pub leader: Option<BrokerId>,
-    /// Who votes.
     pub voters: Voters,
-    /// Index of the last entry that the image holds.
+    /// Index of the last entry applied to the image.
     pub applied: u64,
-    /// When this broker sent the last message that the quorum has surely got, by its monotonic clock in milliseconds.
+    /// Monotonic send time of this broker's latest message that the quorum has certainly received.
     pub confirmed_ms: Option<u64>,
     /// `confirmed_ms` while this broker may act on its leaderships; see [`lease`](crate::lease).
     pub lease_ms: Option<u64>,
-    /// The image holds all that was committed before this time, by this broker's monotonic clock in milliseconds.
+    /// The image contains everything committed before this monotonic time.
     pub informed_ms: Option<u64>,
-    /// Every present or former voter. Empty unless this broker leads.
+    /// Progress of every current or former voter. Empty unless this broker is the leader.
     pub progress: BTreeMap<BrokerId, Progress>,
 }
 
-/// One broker's part in the quorum.
+/// One broker's Raft node.
 pub struct Quorum {
     own: BrokerId,
     log: Log,
     ballot: Ballot,
     image: Arc<Image>,
-    /// Index of the last entry that the image holds.
+    /// Index of the last entry applied to the image.
     applied: u64,
-    /// Index of the last entry that is known to be committed.
+    /// The commit index.
     committed: u64,
     role: Role,
     leader: Option<BrokerId>,
-    /// Who was last heard as leader.
+    /// The most recent known leader.
     former_leader: Option<BrokerId>,
-    /// When the leader was last heard, or somebody else was given a vote.
+    /// Start of the election timer: the last message from the leader, or the last vote granted.
     calm_since_ms: u64,
-    /// How long it may be silent until this broker stands for election.
+    /// The current randomized election timeout.
     patience_ms: u64,
     contacts: BTreeMap<BrokerId, Contact>,
-    /// When the leader was last asked for news of which this broker has all, by this broker's clock.
+    /// Local send time of the latest message that the leader echoed while this broker had caught up
+    /// with its commit index.
     followed_ms: Option<u64>,
     /// Set until the broker has caught up after damage to its log or vote.
     rejoin: Option<Rejoin>,
-    /// The newest confirmation under any leader. It bridges an election.
+    /// The newest confirmation under any leader, which bridges elections.
     last_confirmed_ms: Option<u64>,
     /// [`Status::lease_ms`].
     lease_ms: Option<u64>,
@@ -183,17 +178,17 @@ enum Role {
 }
 
 impl Quorum {
-    /// Reads the metadata of a data directory in which it is [`Format::Quorum`](crate::metadata::Format).
+    /// Opens a data directory whose metadata has [`Format::Quorum`](crate::metadata::Format).
     ///
     /// # Errors
-    /// [`MetadataError::Damaged`] where something that was promised to others cannot be read.
+    /// [`MetadataError::Damaged`] if an acknowledged entry or vote cannot be read.
     pub fn open(disk: Arc<dyn Disk>, own: BrokerId) -> Result<Quorum, MetadataError> {
         let (log, image) = Log::open(disk.clone())?;
         let ballot = Ballot::open(disk.as_ref())?;
         Ok(Quorum::new(own, log, ballot, image))
     }
 
-    /// Begins in an empty data directory: the leader sends everything else.
+    /// Starts with an empty data directory. The leader sends all state.
     pub fn join(disk: Arc<dyn Disk>, own: BrokerId) -> Result<Quorum, MetadataError> {
         let image = Image::default();
         let ballot = Ballot::create(disk.as_ref())?;
@@ -201,8 +196,8 @@ impl Quorum {
         Ok(Quorum::new(own, log, ballot, image))
     }
 
-    /// Makes the metadata of a broker that was alone the quorum's, of which it is the only voter. An older program does not
-    /// open the data directory any more.
+    /// Converts a standalone broker's metadata into a quorum with that broker as its only voter.
+    /// Older versions can no longer open the data directory.
     pub fn found(
         disk: Arc<dyn Disk>,
         alone: &mut LocalBackend,
@@ -238,13 +233,14 @@ impl Quorum {
         }
     }
 
-    /// The metadata after everything that is known to be committed.
+    /// Returns the image with all entries applied that are known to be committed.
     pub fn image(&self) -> &Arc<Image> {
         &self.image
     }
 
-    /// Each broker's address for `listener`, from its newest registration on this disk, committed or not. After a restart the
-    /// image alone is as old as the snapshot until a leader is found.
+    /// Returns each broker's address for `listener` from its newest registration on this disk,
+    /// committed or not. After a restart, the image alone is as old as the snapshot until a leader
+    /// is found.
     pub fn logged_addresses(&self, listener: &str) -> BTreeSet<String> {
         let mut addresses = BTreeMap::new();
         for broker in self.image.brokers() {
@@ -258,7 +254,6 @@ impl Quorum {
         addresses.into_values().flatten().collect()
     }
 
-    /// How the quorum stands.
     pub fn status(&self, context: &Context) -> Status {
         Status {
             term: self.ballot.term(),
@@ -272,10 +267,11 @@ impl Quorum {
         }
     }
 
-    /// Applies inputs in order, and time, and says what follows.
+    /// Applies the inputs in order, fires timers and returns the outputs.
     ///
     /// # Errors
-    /// When the disk fails. Nothing is said then. On a full disk the next turn tries again; else the broker has to stop.
+    /// Fails on a disk error, without outputs. If the disk is full, the next step retries;
+    /// otherwise the broker must stop.
     pub fn turn(
         &mut self,
         context: &Context,
@@ -308,7 +304,8 @@ impl Quorum {
 
     fn propose(&mut self, ticket: Ticket, command: EncodedCommand) {
         self.outputs.push(match &self.role {
-            // The successor could never catch up. The proposer retries.
+            // Accept nothing during a transfer, or the target could never catch up. The proposer
+            // retries.
             Role::Leader(leading) if leading.transfer.is_some() => Output::NotLeader {
                 ticket,
                 leader: None,
@@ -332,7 +329,8 @@ impl Quorum {
         from: BrokerId,
         message: Message,
     ) -> Result<(), MetadataError> {
-        // Brokers that a recovery gave up can elect a leader among themselves. A decommissioned one only acknowledges.
+        // Ignore retired brokers: those dropped by a recovery can elect a leader among themselves.
+        // A decommissioned one only sends acknowledgements.
         let is_acknowledgement =
             matches!(message.body, Body::Appended { .. }) && message.term <= self.ballot.term();
         if self.image.is_retired(from) && !self.log.voters().has(from) && !is_acknowledgement {
@@ -382,11 +380,11 @@ impl Quorum {
         Ok(())
     }
 
-    /// Brings the image up to what is committed.
+    /// Applies all committed entries to the image.
     fn apply(&mut self) -> Result<(), MetadataError> {
         while self.applied < self.committed {
             let index = self.applied + 1;
-            let entry = self.log.entry(index).expect("what is committed is here");
+            let entry = self.log.entry(index).expect("committed entries are in the log");
             let at = Position {
                 term: entry.term,
                 index,
@@ -401,7 +399,7 @@ impl Quorum {
         self.log.compact_if_long(self.applied, &self.image)
     }
 
-    /// Goes on under a later term, in which nobody was given a vote yet.
+    /// Advances to a later term, with no vote cast yet.
     fn enter(&mut self, context: &Context, term: u64) {
         self.ballot.enter(term);
         self.follow(None);

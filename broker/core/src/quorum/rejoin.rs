@@ -87,7 +87,7 @@ impl Quorum {
     }
 }
 
-/// Passes on every error that is not damage.
+/// Describes a damage error, and propagates any other.
 fn describe(error: MetadataError) -> Result<String, MetadataError> {
     match error {
         MetadataError::Damaged {
@@ -106,7 +106,7 @@ fn describe(error: MetadataError) -> Result<String, MetadataError> {
 fn exists(disk: &dyn Disk, path: &str) -> Result<bool, MetadataError> {
     let path = Path::new(path);
     let exists = disk.exists(path);
-    exists.map_err(MetadataError::io("look for", path))
+    exists.map_err(MetadataError::io("stat", path))
 }
 
 fn sync_dir(disk: &dyn Disk) -> Result<(), MetadataError> {

@@ -1,5 +1,5 @@
-//! Elections. Who has not heard a leader for a while first asks, in a trial, whether it would be elected: so a broker that
-//! was away does not depose a leader that is well.
+//! Leader election. After an election timeout a broker first runs a pre-vote, so that one returning
+//! from a partition does not depose a healthy leader.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +10,10 @@ use crate::limits::{
     QUORUM_BEAT_MS, QUORUM_PATIENCE_MS_MAX, QUORUM_PATIENCE_MS_MIN, QUORUM_SESSION_MS,
 };
 
-/// A broker that wants to lead.
+/// The state of a campaigning broker.
 pub(super) struct Candidate {
     is_trial: bool,
-    /// Who has said yes.
+    /// Voters that have granted their vote.
     votes: BTreeSet<BrokerId>,
 }
 
@@ -21,12 +21,12 @@ pub(super) struct Candidate {
 pub(super) enum Campaign {
     PreVote,
     Election,
-    /// An election that the leader has asked for.
+    /// An election requested by the leader.
     Transfer,
 }
 
 impl Quorum {
-    /// There is no reason to stand for election for some time.
+    /// Restarts the election timer with a new random timeout.
     pub(super) fn calm(&mut self, context: &Context) {
         let spread_ms = QUORUM_PATIENCE_MS_MAX - QUORUM_PATIENCE_MS_MIN;
         self.calm_since_ms = context.now_ms;
@@ -149,7 +149,8 @@ impl Quorum {
             if term > present {
                 self.enter(context, term);
             } else if term == present && !was_trial && matches!(self.role, Role::Candidate(_)) {
-                // The vote may be split. A winner is heard within a beat, so a whole wait would only prolong the failover.
+                // The vote may be split. A winner would send a heartbeat shortly, so a full timeout
+                // would only prolong the failover.
                 self.calm_since_ms = context.now_ms;
                 self.patience_ms = QUORUM_BEAT_MS + context.random % (2 * QUORUM_BEAT_MS);
             }

@@ -1,4 +1,4 @@
-//! Offline recovery: replaces a lost quorum by one with a single voter.
+//! Offline recovery: replaces a lost quorum with a single-voter one.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ pub struct Survivor {
 }
 
 impl Survivor {
-    /// Reads the log as a start does, which truncates an incomplete last entry.
+    /// Reads the log as a broker start does, truncating an incomplete last entry.
     pub fn open(disk: Arc<dyn Disk>) -> Result<Survivor, MetadataError> {
         let (log, mut image) = Log::open(disk.clone())?;
         let indexes = log.start().index + 1..=log.last().index;
@@ -48,7 +48,7 @@ impl Survivor {
         })
     }
 
-    /// Makes `own` the only voter, with `image`. The rename of the new log commits.
+    /// Makes `id` the only voter, with `image`. Renaming the new log is the commit point.
     pub fn form_quorum(mut self, own: BrokerId, image: &Image) -> Result<(), MetadataError> {
         let (vote, _) = MarkFile::open(&*self.disk, Path::new(ballot::FILE))?;
         let term = vote.mark().generation.max(self.last.term) + RECOVERY_GAP;

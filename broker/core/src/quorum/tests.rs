@@ -1,8 +1,9 @@
-//! A quorum whose disks lose power and whose network loses, delays, repeats and swaps messages. After every turn:
+//! A quorum whose disks lose power and whose network drops, delays, duplicates and reorders
+//! messages. Checked after every step:
 //!
-//! - in one term one broker leads at most;
-//! - what is committed is the same everywhere and for ever, the answers of commands included;
-//! - who leads has all that is committed.
+//! - each term has at most one leader;
+//! - committed entries and their results are identical on all brokers and never change;
+//! - the leader has all committed entries.
 
 mod cluster;
 mod membership;
@@ -111,7 +112,7 @@ fn a_broker_that_is_silent_is_fenced_until_it_is_back() {
         cluster.run(2_000, Faults::NONE);
         assert!(
             cluster.is_fenced(other, away),
-            "within 4.5 s, whoever leads"
+            "within 4.5 s, under any leader"
         );
         cluster.cut_off(away, false);
         cluster.run(3_000, Faults::NONE);
@@ -124,7 +125,7 @@ fn a_broker_that_leaves_gives_its_vote_to_another_and_hears_that_it_is_retired()
     let mut cluster = Cluster::new(8, 4);
     cluster.run(5_000, Faults::NONE);
     let mut here: BTreeSet<u32> = (1..=4).collect();
-    // The leader itself is the first to go.
+    // The leader itself leaves first.
     for voters_left in [3, 1] {
         let leaving = cluster.status(*here.first().unwrap()).leader.unwrap().0;
         cluster.leave(leaving);
@@ -150,7 +151,7 @@ fn a_slow_broker_gets_the_image_once_the_entries_are_gone() {
     cluster.cut_off(3, false);
     cluster.run(5_000, Faults::NONE);
     cluster.check_recovered();
-    assert!(cluster.start(3) > 50, "it began anew behind what it lacked");
+    assert!(cluster.start(3) > 50, "its log starts at the installed snapshot");
 }
 
 #[test]

@@ -16,15 +16,15 @@ pub(super) struct Transfer {
 }
 
 impl Quorum {
-    /// For a broker that is about to stop: from the next turn on it transfers any leadership that it has, and accepts no
-    /// transfer. Returns whether it leads now and has a successor.
+    /// Prepares for shutdown: from the next step on, the broker transfers any leadership and
+    /// accepts no transfer. Returns whether it is the leader and has a successor.
     pub fn resign(&mut self, context: &Context) -> bool {
         self.is_resigning = true;
         self.successor(context).is_some()
     }
 
-    /// The responsive voter with the longest log. A fenced one may be stopping too, and an older version cannot decode
-    /// [`Body::TimeoutNow`].
+    /// Returns the responsive voter with the longest log. Skips fenced ones, which may be stopping
+    /// too, and older versions, which cannot decode [`Body::TimeoutNow`].
     fn successor(&self, context: &Context) -> Option<BrokerId> {
         let Role::Leader(leading) = &self.role else {
             return None;
@@ -43,8 +43,8 @@ impl Quorum {
             .max_by_key(|id| (Some(*id) != failed, has(*id)))
     }
 
-    /// Starts a transfer or times it out, and returns whether one is in progress. After a timeout the leader accepts commands
-    /// for as long again.
+    /// Starts a transfer or times it out, and returns whether one is in progress. After a timeout
+    /// the leader accepts commands for the same duration before retrying.
     pub(super) fn keep_transferring(&mut self, context: &Context) -> bool {
         let successor = self.successor(context);
         let Role::Leader(leading) = &mut self.role else {

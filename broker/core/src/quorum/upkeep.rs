@@ -1,4 +1,5 @@
-//! What the leader looks after: whether it still leads, who votes, and who is gone.
+//! Periodic duties: sessions and leases, stepping down, membership changes, and fencing or retiring
+//! brokers.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +13,8 @@ use crate::limits::{
 use crate::metadata::{Broker, Command, Duty, EncodedCommand, SAFETY_LEVEL};
 
 impl Quorum {
-    /// When this broker sent the last message that the quorum has surely got: the leader goes by a majority, the others by
-    /// the leader.
+    /// Returns the send time of this broker's latest message that the quorum has certainly
+    /// received. For the leader that means a majority, for others the leader.
     pub(super) fn confirmed_ms(&self, context: &Context) -> Option<u64> {
         let of = |broker: BrokerId| self.contacts.get(&broker)?.confirmed_ms();
         match &self.role {
@@ -39,7 +40,8 @@ impl Quorum {
         self.confirmed_ms(context).max(previous)
     }
 
-    /// A broker whose lease has expired may have been replaced as leader. One confirmed message does not tell it so.
+    /// Renews the lease. A broker whose lease has expired may have lost its partition leaderships,
+    /// so it needs current metadata, not just one confirmed message.
     pub(super) fn renew_lease(&mut self, context: &Context) {
         let is_valid = |ms: u64| !lease::is_expired(ms, context.now_ms);
         let is_current = match &self.role {
@@ -50,7 +52,8 @@ impl Quorum {
         self.lease_ms = self.session_ms(context).filter(|_| may_renew);
     }
 
-    /// Uncommitted entries count too. A fenced broker asks to be unfenced only after it has given up its leaderships.
+    /// Also checks uncommitted entries. A fenced broker requests unfencing only after it has given
+    /// up its leaderships.
     fn is_unfenced(&self) -> bool {
         let mut pending = (self.applied + 1..).map_while(|index| self.log.entry(index));
         self.image.broker(self.own).is_some_and(|own| !own.fenced)
@@ -59,8 +62,8 @@ impl Quorum {
             })
     }
 
-    /// Since when this broker may lack something that is committed. A leader that is deposed learns that within
-    /// [`QUORUM_PATIENCE_MS_MAX`], and its followers with it.
+    /// Returns the time before which this broker has applied everything committed. A deposed leader
+    /// notices within [`QUORUM_PATIENCE_MS_MAX`], so followers subtract that.
     pub(super) fn informed_ms(&self, context: &Context) -> Option<u64> {
         match &self.role {
             Role::Leader(leading) if self.committed < leading.begun => None,
@@ -110,13 +113,14 @@ impl Quorum {
         if is_due {
             leading.raise_proposed_ms = Some(context.now_ms);
             let command = Command::RaiseFeatureLevel { level };
-            let command = EncodedCommand::of(&command, image).expect("it has bounds");
+            let command = EncodedCommand::of(&command, image).expect("the command is small and supported");
             self.log
                 .push(self.ballot.term(), Payload::Command(command.into()));
         }
     }
 
-    /// Has brokers fenced that were not heard for a session, and retired that have left.
+    /// Proposes to fence brokers whose session has expired, and to retire decommissioned ones that
+    /// are empty.
     fn judge_brokers(&mut self, context: &Context) {
         let voters = self.log.voters();
         let verdict = |broker: &Broker| {
@@ -139,7 +143,7 @@ impl Quorum {
                 continue;
             }
             *asked_ms = context.now_ms;
-            let command = EncodedCommand::of(&command, &self.image).expect("it has bounds");
+            let command = EncodedCommand::of(&command, &self.image).expect("the command is small and supported");
             self.log
                 .push(self.ballot.term(), Payload::Command(command.into()));
         }
@@ -149,8 +153,8 @@ impl Quorum {
         let Role::Leader(leading) = &self.role else {
             return false;
         };
-        // Brokers talk with the leader alone, so a new one gives them time. The leader before was last heard when the others
-        // became impatient.
+        // Brokers only talk to the leader, so a new leader gives them a full session. The previous
+        // leader has already been silent for an election timeout.
         let since_ms = match self.former_leader == Some(broker.id) {
             true => leading.since_ms.saturating_sub(QUORUM_PATIENCE_MS_MIN),
             false => leading.since_ms,
@@ -168,9 +172,9 @@ impl Quorum {
         broker != self.own && context.now_ms.saturating_sub(responded_ms) >= QUORUM_VOTER_REPLACE_MS
     }
 
-    /// Who is to vote from now on, if others are. Voters become more when enough brokers have caught up, and never two. One
-    /// that leaves the cluster votes until another one can in its place, or else until it holds nothing any more. A dead
-    /// one votes until a learner can replace it.
+    /// Returns the next voter configuration, if it should change. The set grows once enough brokers
+    /// have caught up, and never has two members. A leaving broker votes until it can be replaced,
+    /// or else until it holds no replicas. A dead one votes until a learner can replace it.
     fn next_voters(&self, context: &Context) -> Option<Voters> {
         let Voters { present, former } = self.log.voters();
         if !former.is_empty() {
@@ -185,7 +189,7 @@ impl Quorum {
         };
         let staying = self.image.brokers().filter(stays);
         let mut next: Vec<BrokerId> = staying.map(|broker| broker.id).collect();
-        // Those who vote go on, the leader first.
+        // Prefer current voters, the leader first.
         next.sort_by_key(|id| {
             (
                 self.is_dead(context, *id),
@@ -194,7 +198,8 @@ impl Quorum {
                 *id != self.own,
             )
         });
-        // No rack should have a majority. A broker that is away must not be preferred for its rack.
+        // No rack should hold a majority. Only interleave if all are available, so that an absent
+        // broker is not chosen for its rack.
         if next.iter().all(|id| is_here(*id)) {
             next = self.image.racks().interleave(&next);
         }
@@ -208,7 +213,8 @@ impl Quorum {
             broker.duty == Duty::Leaving && broker.replicas > 0 && present.contains(&broker.id)
         };
         let waits = next.len() < present.len() && self.image.brokers().any(leaves_later);
-        // The change takes effect at once, so without a live majority of the new voters nothing would commit any more.
+        // The change takes effect immediately, so without a live majority of the new voters nothing
+        // could commit again.
         let has_majority = 2 * next.iter().filter(|id| is_here(**id)).count() > next.len();
         (has_majority && next != *present && !waits).then(|| Voters {
             present: next,

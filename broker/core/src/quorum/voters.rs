@@ -1,21 +1,21 @@
-//! Who votes.
+//! The voter configuration.
 
 use std::collections::BTreeSet;
 
 use crate::ids::BrokerId;
 use crate::pb::quorum as pb;
 
-/// The brokers of which a majority decides. While the set changes, a majority of either set is needed (joint consensus).
+/// The voting brokers. During a change, a majority of both sets is required (joint consensus).
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Voters {
-    /// Those who vote.
+    /// The current voters, or the incoming ones during a change.
     pub present: BTreeSet<BrokerId>,
-    /// Those who voted before; empty once the change is done.
+    /// The outgoing voters during a change, otherwise empty.
     pub former: BTreeSet<BrokerId>,
 }
 
 impl Voters {
-    /// One broker decides alone.
+    /// Returns a configuration with a single voter.
     pub fn alone(broker: BrokerId) -> Voters {
         Voters {
             present: BTreeSet::from([broker]),
@@ -23,17 +23,17 @@ impl Voters {
         }
     }
 
-    /// Whether a broker votes.
+    /// Whether the broker is in either set.
     pub fn has(&self, broker: BrokerId) -> bool {
         self.present.contains(&broker) || self.former.contains(&broker)
     }
 
-    /// All who vote.
+    /// Returns the union of both sets.
     pub(super) fn all(&self) -> BTreeSet<BrokerId> {
         self.present.union(&self.former).copied().collect()
     }
 
-    /// The greatest number that a majority has reached.
+    /// Returns the highest value that a majority of each set has reached.
     pub(super) fn reached(&self, number: impl Fn(BrokerId) -> u64) -> u64 {
         let of = |set: &BTreeSet<BrokerId>| {
             let mut numbers: Vec<u64> = set.iter().map(|broker| number(*broker)).collect();
@@ -44,7 +44,7 @@ impl Voters {
         of(&self.former).map_or(present, |former| former.min(present))
     }
 
-    /// Whether those who say yes decide.
+    /// Whether the voters that match the predicate form a majority of each set.
     pub(super) fn agree(&self, says_yes: impl Fn(BrokerId) -> bool) -> bool {
         self.reached(|broker| u64::from(says_yes(broker))) > 0
     }
@@ -88,7 +88,7 @@ mod tests {
         assert_eq!(
             voters(&[], &[]).reached(number),
             0,
-            "nobody decides nothing"
+            "an empty set has no majority"
         );
         assert_eq!(voters(&[1], &[]).reached(number), 10);
         assert_eq!(voters(&[1, 2], &[]).reached(number), 10);

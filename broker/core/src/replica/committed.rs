@@ -1,18 +1,19 @@
-//! The offset below which a replica never gives up records.
+//! The commit mark: the offset below which a replica never discards records.
 
 use headwater_log::{CommitMark, Log, LogError};
 use headwater_record::{LeaderEpoch, Offset};
 
 use crate::limits::COMMIT_MARK_INTERVAL_MS;
 
-/// The highest high watermark that this replica has known, across restarts.
+/// The highest high watermark that this replica has seen, across restarts.
 ///
-/// It only guards truncation and deletion. A restarted leader does not serve by it, because its disk may be an old copy.
+/// It only guards truncation and deletion. A restarted leader does not serve reads based on it,
+/// because its disk may be an old copy.
 pub(super) struct Committed {
     mark: CommitMark,
     persisted: CommitMark,
     persisted_ms: Option<u64>,
-    /// The mark that a recorded loss has reset, until a leader raises it again.
+    /// The mark before a recorded loss reset it. Cleared when a leader raises it again.
     reset_from: Option<Offset>,
 }
 
@@ -49,7 +50,8 @@ impl Committed {
         is_lost
     }
 
-    /// The mark as it was before a loss, unless this replica has led or been confirmed by a leader since.
+    /// Returns the mark from before a loss, unless this replica has since led or been confirmed by
+    /// a leader.
     pub(super) fn before_loss(&self, loss_epoch: LeaderEpoch) -> Option<Offset> {
         let unchanged = (self.mark.epoch < loss_epoch).then_some(self.mark.end);
         self.reset_from.or(unchanged)
@@ -60,7 +62,7 @@ impl Committed {
         self.mark.end = self.mark.end.max(high_watermark);
     }
 
-    /// Another epoch alone needs no write: an older one protects less, never more.
+    /// A new epoch alone needs no write: an older epoch protects less, never more.
     pub(super) fn is_dirty(&self) -> bool {
         self.mark.end != self.persisted.end
     }
@@ -76,7 +78,8 @@ impl Committed {
 
     /// On a full disk the mark stays dirty.
     pub(super) fn persist(&mut self, log: &Log) -> Result<(), LogError> {
-        // A torn first mark counts as lost, and the unsynced end of the log then as damaged.
+        // Skip an unsynced log: a torn first mark would count as lost, and the log's unsynced end
+        // then as damaged.
         if !self.is_dirty() || log.synced_end() == Offset::ZERO {
             return Ok(());
         }

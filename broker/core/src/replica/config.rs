@@ -4,32 +4,32 @@ use headwater_log::LogConfig;
 
 use crate::metadata::Durability;
 
-/// What a replica needs to know of its topic.
+/// The topic settings that a replica needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReplicaConfig {
-    /// When a batch counts as stored.
     pub durability: Durability,
-    /// The largest batch, in bytes as stored.
+    /// Maximum batch size, as stored.
     pub message_bytes_max: usize,
-    /// How far ahead of this broker's wall clock a record's timestamp may be, in milliseconds.
+    /// Maximum time that a record's timestamp may be ahead of the broker's wall clock.
     pub timestamp_ahead_ms_max: u64,
-    /// The same for the past; `None` is no limit.
+    /// Maximum age of a record's timestamp, or `None` for no limit.
     pub timestamp_behind_ms_max: Option<u64>,
-    /// How many in-sync replicas `Acks::All` and the high watermark demand.
+    /// Minimum ISR size for `Acks::All` and for advancing the high watermark.
     pub min_in_sync: usize,
-    /// In class `replicated`, sync at most this long after the first unsynced byte, in
-    /// milliseconds.
+    /// With durability `replicated`, the maximum delay between a write and its sync.
     pub background_sync_ms: u64,
-    /// Whoever appends asks the disk guard first: what comes is taken even while the disk counts as full.
+    /// Accept appends even while the disk counts as full, because the writer checks the disk guard
+    /// itself.
     pub uses_reserve: bool,
-    /// Sealed segments are uploaded to the tier, whose planner then decides on total retention.
+    /// Whether sealed segments are uploaded to the tier, whose planner then enforces total
+    /// retention.
     pub tiering: bool,
-    /// Local copies of what is in the tier may go so long after they were appended, in
-    /// milliseconds; `None` keeps them as long as the records.
+    /// Age after which local copies of tiered segments may be deleted. `None` keeps them as long as
+    /// the records.
     pub local_retention_ms: Option<u64>,
-    /// The oldest local copies of what is in the tier may go while those that stay hold at least so
-    /// many bytes; `None` keeps them as long as the records.
+    /// The oldest local copies of tiered segments may be deleted while at least this many bytes
+    /// remain. `None` keeps them as long as the records.
     pub local_retention_bytes: Option<u64>,
-    /// Segments, retention, indexes.
+    /// Settings for segments, retention and indexes.
     pub log: LogConfig,
 }

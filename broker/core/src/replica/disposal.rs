@@ -4,19 +4,19 @@ use super::Agreement;
 use crate::ids::BrokerId;
 use crate::metadata::Partition;
 
-/// The fate of a follower's files.
+/// The action to take on a follower's files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Disposal {
-    /// They stay.
     Keep,
-    /// The replica was removed, and its records are safe elsewhere.
+    /// The replica was removed, and its records are safe on other brokers.
     Delete,
-    /// An empty log takes their place and copies the leader's.
+    /// Replace them with an empty log, which replicates from the leader.
     Reset,
 }
 
 impl Disposal {
-    /// Decides for a broker's log of a partition. `agreement` must stem from the same leader epoch as `partition`.
+    /// Decides for one broker's log of a partition. `agreement` must be from the same leader epoch
+    /// as `partition`.
     pub fn of(partition: &Partition, own: BrokerId, agreement: Agreement) -> Disposal {
         let is_replica = partition.replicas.contains(&own);
         let is_complete = partition.isr.contains(&own) || partition.eligible.contains(&own);

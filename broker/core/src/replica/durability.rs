@@ -1,13 +1,13 @@
-//! When a batch counts as stored.
+//! Durability classes, which define when a batch counts as stored.
 
 use headwater_record::Offset;
 
 use crate::metadata::Durability;
 
-/// The durability class of a partition, and a change of it that waits.
+/// A partition's durability class, and any pending change to it.
 pub(super) struct DurabilityClass {
     present: Durability,
-    /// Counts when everything below the offset is on the medium.
+    /// Takes effect once the log is synced up to the offset.
     next: Option<(Durability, Offset)>,
 }
 
@@ -19,7 +19,7 @@ impl DurabilityClass {
         }
     }
 
-    /// End of what counts as stored, of a log that ends at `end` and is on the medium up to
+    /// Returns the end of the stored records, for a log that ends at `end` and is synced up to
     /// `synced_end`.
     pub(super) fn stored_end(&self, end: Offset, synced_end: Offset) -> Offset {
         match self.present {
@@ -28,19 +28,19 @@ impl DurabilityClass {
         }
     }
 
-    /// Asks for another class. It counts once everything written so far is on the medium, so that
-    /// no acknowledged record is ever covered by less than its class promised. Returns whether a
-    /// sync is needed for that.
+    /// Requests another class. It takes effect once everything written so far is synced, so that no
+    /// acknowledged record has a weaker guarantee than its class promised. Returns whether a sync
+    /// is needed.
     pub(super) fn change(&mut self, to: Durability, end: Offset, synced_end: Offset) -> bool {
         self.next = (to != self.present).then_some((to, end));
         self.synced(end, synced_end);
         self.next.is_some()
     }
 
-    /// More is on the medium.
+    /// Applies a pending change if the synced end now allows it.
     pub(super) fn synced(&mut self, end: Offset, synced_end: Offset) {
         if let Some((next, written)) = self.next
-            // What was cut since needs no sync.
+            // Records truncated since the request need no sync.
             && synced_end >= written.min(end)
         {
             self.present = next;

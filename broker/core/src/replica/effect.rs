@@ -1,4 +1,4 @@
-//! The vocabulary of a replica: what it is told, and what follows.
+//! Inputs, outputs and errors of a replica.
 
 use headwater_log::{Appended, EpochJob, LogError, Now, StartJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
@@ -8,91 +8,88 @@ use super::tier::UncleanElection;
 use super::{PipelinePosition, ReplicaConfig};
 use crate::ids::{BrokerId, Peer};
 
-/// Names a request that waits for an answer. The driver makes them; a replica only returns them.
+/// Identifies a pending request. The driver creates tickets; a replica only returns them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Ticket(pub u64);
 
-/// Names a produce stream for as long as the process runs.
+/// Identifies a produce stream for the lifetime of the process.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct OrderStream(pub u64);
 
-/// Place of a batch in its stream: it is appended only if the previous position of the same
+/// A batch's position in its stream. It is appended only if the previous position of the same
 /// window was.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Order {
-    /// The stream.
     pub stream: OrderStream,
-    /// Raised by the client after it has resolved a failure.
+    /// Incremented by the client after it has resolved a failure.
     pub window: u32,
     /// Counts the batches of (stream, partition, window) from 0.
     pub position: u64,
 }
 
-/// When an append is answered.
+/// The condition for acknowledging an append.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Acks {
-    /// As soon as it is written.
+    /// As soon as the batch is written.
     None,
-    /// When this broker has stored it as the durability class demands.
+    /// Once the leader has stored it as the durability class requires.
     Leader,
-    /// When every in-sync replica has, and there are enough of them.
+    /// Once all in-sync replicas have stored it, and the ISR has its minimum size.
     All,
 }
 
-/// What makes a batch whose sequence is known the batch that was stored under it, sent again. Another
-/// one is refused.
+/// The rule for recognizing a batch with a known sequence as a retry. A batch that does not match
+/// is rejected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DuplicateIf {
-    /// The bytes agree.
+    /// The bytes are identical.
     SameBytes,
-    /// The records agree, but for the time of arrival where the sender gave none: the broker has
-    /// built the batch.
+    /// The records are identical, except for timestamps that the broker filled in when it built the
+    /// batch.
     SameRecords {
-        /// The time of arrival that it filled in.
+        /// The arrival time that the broker filled in.
         arrived_ms: i64,
     },
-    /// The last sequence agrees too, whatever the bytes: some clients stamp the time again.
+    /// The first and last sequences match, whatever the bytes. Some clients restamp a retry.
     SameSequences,
 }
 
 /// A verified batch to be appended.
 #[derive(Debug)]
 pub struct Append {
-    /// For the answer.
     pub ticket: Ticket,
     /// Checked by `Batch::verify`.
     pub batch: Batch,
-    /// When to answer.
     pub acks: Acks,
     /// Append only if the log ends here.
     pub expected_offset: Option<Offset>,
-    /// Place in a produce stream.
+    /// Position in a produce stream.
     pub order: Option<Order>,
-    /// How a retry of an idempotent producer is known.
+    /// The rule for recognizing an idempotent producer's retry.
     pub duplicate_if: DuplicateIf,
     /// Decides whether an unknown producer may resume with this batch.
     pub pipeline: PipelinePosition,
 }
 
-/// What a replica is told.
+/// An input to a replica.
 #[derive(Debug)]
 pub enum Input {
     /// Append a batch.
     Append(Append),
-    /// A produce stream has ended; its order state can go.
+    /// A produce stream has ended, so its ordering state can be dropped.
     StreamClosed(OrderStream),
     /// An [`Output::BeginEpoch`] is durable.
     EpochBegun(LeaderEpoch),
-    /// A sync job has run: everything below is on the medium.
+    /// A sync job has finished: the log is durable below this offset.
     Synced(Offset),
-    /// This broker leads the partition. Again under the same epoch when the metadata has another
-    /// partition epoch, or another registration of a replica.
+    /// This broker leads the partition. Repeated within a leader epoch when the partition epoch or
+    /// a replica's registration changes.
     Lead {
-        /// Number of the leadership. Never lower than before.
+        /// Never decreases.
         epoch: LeaderEpoch,
-        /// The partition's, as the metadata has it: a proposal names what it was made after.
+        /// The partition epoch in the metadata, on which ISR proposals are based.
         partition_epoch: u32,
-        /// The in-sync replicas beside this one, as the metadata has them.
+        /// The other in-sync replicas, according to the metadata.
         in_sync: Vec<Peer>,
         /// The live replicas that are not in sync.
         followers: Vec<Peer>,
@@ -103,136 +100,134 @@ pub enum Input {
     },
     /// Another broker leads the partition.
     Follow {
-        /// Number of the leadership. Never lower than before.
+        /// Never decreases.
         epoch: LeaderEpoch,
-        /// The last leadership that began without some of what was committed before: what was known of that counts no more.
+        /// The last leader epoch that began without some previously committed records. Commit marks
+        /// from before it are invalid.
         loss_epoch: LeaderEpoch,
         /// This broker was removed from the replicas. It keeps its log until the leader has confirmed the records.
         is_leaving: bool,
     },
-    /// A follower has asked this leader for records.
+    /// A follower has sent a fetch to this leader.
     Fetched {
-        /// Who.
         by: Peer,
-        /// For what, and how far it has got.
+        /// The requested position and the follower's progress.
         fetch: Fetch,
     },
-    /// The leader has answered [`Output::Fetch`] with records.
+    /// The leader responded to [`Output::Fetch`] with records.
     Replicate(Records),
-    /// The leader has other records than this follower's log.
+    /// The leader responded that this follower's log diverges from its own.
     Diverged(Diverged),
     /// The topic's settings have changed.
     Configure(ReplicaConfig),
-    /// Move the log start.
+    /// Advances the log start.
     DeleteRecords {
-        /// For the answer.
         ticket: Ticket,
-        /// The new log start; `None` is the high watermark.
+        /// The new log start, or `None` for the high watermark.
         before: Option<Offset>,
     },
-    /// An [`Output::MoveStart`] is durable; its log start.
+    /// An [`Output::MoveStart`] is durable. Carries its log start.
     StartMoved(Offset),
-    /// The partition's head in the tier, when the log is opened and each time that one is
-    /// committed, before a role that came with it. Local copies below its end may go.
+    /// The partition's tier head, sent when the log is opened and on each commit, before any
+    /// accompanying role change. Local copies below its end may be deleted.
     Tiered {
         /// First offset in the tier.
         start: Offset,
-        /// Offset behind the last one in the tier.
+        /// Offset after the last one in the tier.
         end: Offset,
-        /// The tier is on the same disk: local copies go at once, since they only cost space.
+        /// Delete local copies immediately, because the tier is on the same disk.
         eager: bool,
     },
-    /// Total retention over the local disk and the tier, as the tier's planner has decided it.
-    /// Ignored beyond the high watermark, and by a replica that does not lead.
+    /// Total retention across the local disk and the tier, as decided by the tier's planner.
+    /// Ignored beyond the high watermark, and by non-leaders.
     Retain {
-        /// The new log start; what is not above the present one changes nothing.
+        /// The new log start. Has no effect unless it is above the current one.
         start: Offset,
     },
-    /// Time has passed: roll, background sync, retention of the log or of its local copies.
+    /// Drives segment rolling, background sync, and total or local retention.
     Tick,
-    /// The log will not be written again: storage has failed, or the partition is being closed.
+    /// Stops all writes, because storage has failed or the partition is being closed.
     Abandon,
 }
 
-/// What surrounds a turn.
+/// The time and broker state for one step.
 #[derive(Clone, Copy, Debug)]
 pub struct TurnContext {
     /// Both clocks, read once.
     pub now: Now,
-    /// The disk guard refuses new records.
+    /// The disk guard rejects new records.
     pub storage_full: bool,
-    /// The wall clock cannot be trusted for time retention at present.
+    /// The wall clock is currently too unreliable for time-based retention.
     pub wall_clock_suspect: bool,
-    /// The quorum has not heard this broker for so long that others may lead in its place: its lease
-    /// has expired.
+    /// The broker's lease from the quorum has expired, so other brokers may have taken over its
+    /// leaderships.
     pub cut_off: bool,
     /// The quorum's last confirmation is recent enough for `acks=all` appends despite `cut_off`.
     pub within_grace: bool,
 }
 
-/// The in-sync set that a leader asks the metadata for.
+/// An ISR that a leader proposes to the metadata.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ProposedInSync {
-    /// The leadership that asks.
+    /// The proposing leader's epoch.
     pub leader_epoch: LeaderEpoch,
-    /// The partition epoch that it knows; the proposal is void under any other.
+    /// The partition epoch that the proposal is based on. It is rejected under any other.
     pub partition_epoch: u32,
-    /// The in-sync replicas beside the leader.
+    /// The ISR members other than the leader.
     pub in_sync: Vec<Peer>,
     /// See [`crate::metadata::InSyncChange::resigns_for`].
     pub resigns_for: Option<Peer>,
 }
 
-/// What follows from a turn.
+/// An output of a replica step.
 pub enum Output {
-    /// A request is answered.
+    /// The response to a request.
     Complete(Ticket, Result<Outcome, Refusal>),
-    /// Take and run a sync job soon: somebody waits, or the background sync is due.
+    /// Take and run a sync job soon: a request is waiting, or the background sync is due.
     NeedSync,
-    /// Run this, then answer [`Input::EpochBegun`].
+    /// Run this job, then report [`Input::EpochBegun`].
     BeginEpoch(EpochJob),
-    /// The log start or the local start has moved. Run this, then answer [`Input::StartMoved`].
+    /// The log start or the local start has moved. Run this job, then report [`Input::StartMoved`].
     MoveStart(StartJob),
-    /// Offsets or leadership have changed: publish a new view to readers. Comes before every answer
-    /// of its turn.
+    /// Offsets or leadership have changed: publish a new view to readers. Precedes all responses of
+    /// the same step.
     Published,
-    /// Segments wait to be unlinked, see `Replica::reclaim`.
+    /// Segments are waiting to be unlinked, see `Replica::reclaim`.
     NeedReclaim,
-    /// Ask the leader, and go on asking the same until another one of these
-    /// comes.
+    /// Send this fetch to the leader, and repeat it until the next one replaces it.
     Fetch(Fetch),
-    /// The log has to be cut, see `Replica::truncate`.
+    /// The log must be truncated, see `Replica::truncate`.
     NeedTruncate,
-    /// Ask the metadata for this in-sync set. Comes again while no other [`Input::Lead`] has answered.
+    /// Propose this ISR to the metadata. Repeated until a new [`Input::Lead`] arrives.
     ChangeInSync(ProposedInSync),
-    /// A write failed for another reason than a full disk.
+    /// A write failed for a reason other than a full disk.
     StorageFailed(LogError),
 }
 
-/// A request has succeeded.
+/// The result of a successful request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome {
     /// The batch is stored.
     Appended {
-        /// Where.
         appended: Appended,
-        /// It had been stored before.
+        /// Whether the batch was a retry of one already stored.
         duplicate: bool,
     },
     /// The log start is durable on all in-sync replicas.
     StartMoved(Offset),
 }
 
-/// Why a request was refused. Nothing was changed, but for [`Refusal::OutcomeUnknown`].
+/// The reason a request was rejected. Nothing was changed, except possibly after
+/// [`Refusal::OutcomeUnknown`].
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refusal {
-    /// Another broker leads the partition, or nobody does.
+    /// This broker is not the partition's leader.
     #[error("this broker does not lead the partition")]
     NotLeader,
-    /// The batch is larger than the topic takes.
+    /// The batch exceeds the topic's size limit.
     #[error("batch of {got} bytes is larger than the topic's limit of {max}")]
     TooLarge {
-        /// Bytes of the batch.
+        /// Size of the batch in bytes.
         got: usize,
         /// The topic's `message_bytes_max`.
         max: usize,
@@ -263,12 +258,11 @@ pub enum Refusal {
         /// The topic's `message.timestamp.before.max.ms`.
         behind_ms_max: u64,
     },
-    /// The log does not end where the client expects.
+    /// The log end is not the offset that the client expected.
     #[error("the next offset is {actual}, the request expected {expected}")]
     OffsetMismatch {
-        /// What the client expected.
         expected: Offset,
-        /// Where the log ends.
+        /// The log end offset.
         actual: Offset,
     },
     /// An earlier batch of the same window was not appended.
@@ -277,10 +271,9 @@ pub enum Refusal {
     /// A newer epoch of the same producer has written.
     #[error("producer epoch is stale, the current one is {current_epoch}")]
     Fenced {
-        /// The epoch that counts.
         current_epoch: i16,
     },
-    /// A sequence number was left out or repeated beyond the window.
+    /// A sequence number was skipped, or repeated from beyond the deduplication window.
     #[error("sequence {got} is out of order, expected {expected}")]
     OutOfOrder {
         /// The next sequence.
@@ -297,35 +290,30 @@ pub enum Refusal {
     /// The partition has no state of this producer, and the sequence is not 0.
     #[error("the partition does not know this producer")]
     UnknownProducer,
-    /// Too many producers were active lately.
+    /// The partition has too many recently active producers.
     #[error("more than {max} producers wrote to the partition lately")]
     TooManyProducers {
-        /// The bound.
         max: usize,
     },
-    /// The producer has too many unanswered batches.
+    /// The producer has too many unacknowledged batches.
     #[error("more than {max} unacknowledged batches of one producer")]
     TooManyUnacked {
-        /// The bound.
         max: usize,
     },
-    /// Fewer replicas are in sync than the topic demands.
+    /// The ISR is smaller than the topic's minimum.
     #[error("{in_sync} replicas are in sync, the topic requires {min}")]
     NotEnoughReplicas {
-        /// How many are.
         in_sync: usize,
         /// The topic's `min_in_sync_replicas`.
         min: usize,
     },
-    /// The disk guard refuses, or the disk is full.
+    /// The disk guard rejects writes, or the disk is full.
     #[error("storage is full")]
     StorageFull,
-    /// Delete-records beyond the high watermark.
-    #[error("offset {asked} is above the high watermark {high_watermark}")]
+    /// A delete-records request is beyond the high watermark.
+    #[error("offset {requested} is above the high watermark {high_watermark}")]
     AboveHighWatermark {
-        /// What was asked for.
         asked: Offset,
-        /// The bound.
         high_watermark: Offset,
     },
     /// The data directory failed before anything was written.

@@ -1,8 +1,8 @@
-//! What a follower and its leader tell each other.
+//! The fetch protocol between a follower and its leader.
 //!
-//! A follower asks from its log's end on and names the epoch of its last record (KIP-320). Where the
-//! leader's log has the end of that epoch elsewhere, it answers that instead of records, and the
-//! follower cuts its log there (KIP-101, KIP-279).
+//! A follower fetches from its log end and sends the epoch of its last record (KIP-320). If that
+//! epoch ends earlier in the leader's log, the leader returns that offset instead of records, and
+//! the follower truncates to it (KIP-101, KIP-279).
 
 use std::collections::VecDeque;
 
@@ -11,42 +11,46 @@ use headwater_log::planted::{self, Bug};
 use headwater_log::{Log, LogError, LogView};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
-/// What a follower asks its leader for, and how far it has got.
+/// A follower's fetch request, which also reports its progress.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Fetch {
-    /// The leadership that it follows.
+    /// The leader epoch that the follower is in.
     pub leader_epoch: LeaderEpoch,
-    /// The first offset that it needs: where its log ends.
+    /// The fetch offset, which is the follower's log end.
     pub from: Offset,
-    /// The last epoch in its log; `None` if nothing was ever written to it.
+    /// The last epoch in the follower's log, or `None` if nothing was ever written.
     pub last_epoch: Option<LeaderEpoch>,
-    /// Everything below is stored there as the durability class demands.
+    /// The follower has stored everything below this offset as the durability class requires.
     pub stored_end: Offset,
-    /// Its durable log start; `None` from brokers of feature level 6 and below.
+    /// The follower's durable log start. `None` from brokers of feature level 6 and below.
     pub log_start: Option<Offset>,
-    /// It refused to truncate to this offset, because it holds committed records from there on.
+    /// The follower declined to truncate to this offset, because it holds committed records from
+    /// there on.
     pub refused_truncation: Option<Offset>,
-    /// It is no replica any more, and asks only to learn that the leader holds its records.
+    /// The follower is no longer a replica, and fetches only to confirm that the leader holds its
+    /// records.
     pub is_leaving: bool,
 }
 
 impl Fetch {
-    /// What the leader of this log answers a follower that has other records below `from`, or that needs
-    /// some that are not on the leader's disk any more; `None` if the follower's log leads up to this one.
+    /// Compares the fetch with the leader's log. Returns a divergence if the follower has different
+    /// records below `from`, or needs records that are no longer on the leader's disk. `None` means
+    /// its log is a prefix of the leader's.
     pub fn divergence(&self, log: &Log) -> Option<Diverged> {
         let known = self.last_epoch.and_then(|last| log.epoch_end(last));
         let starts = (log.log_start(), log.copy_start());
         self.compare(known, starts, log.end())
     }
 
-    /// The same by what the leader's log shows.
+    /// Like [`Fetch::divergence`], for a view of the leader's log.
     pub fn divergence_in(&self, view: &LogView) -> Option<Diverged> {
         let known = self.last_epoch.and_then(|last| view.epoch_end(last));
         let starts = (view.log_start(), view.copy_start());
         self.compare(known, starts, view.end())
     }
 
-    /// `known`: the largest epoch of the leader's log at or below the follower's last, and its end.
+    /// `epoch_end` is the leader's largest epoch at or below the follower's last, with its end
+    /// offset.
     fn compare(
         &self,
         known: Option<(LeaderEpoch, Offset)>,
@@ -56,12 +60,13 @@ impl Fetch {
         let (epoch, end) = match (known, self.last_epoch) {
             _ if self.from < copy_start => (None, copy_start),
             (Some((epoch, end)), _) => (Some(epoch), end),
-            // There is nothing in the follower's log that could differ.
+            // The follower's log is empty, so nothing can differ.
             (None, None) => (None, log_end),
             (None, Some(_)) => (None, copy_start),
         };
-        // A leader that does not know the follower's epoch cannot vouch for any of its records. Older followers cannot drop
-        // their log at its end, and would ask the same for ever.
+        // A leader that does not know the follower's epoch cannot vouch for any of its records.
+        // Older followers cannot reset their log at its end, and would repeat the same fetch
+        // forever.
         let same = epoch == self.last_epoch || (epoch.is_none() && self.log_start.is_none());
         let agrees = same && (copy_start..=end).contains(&self.from);
         let differs = planted::instead(Bug::DivergenceIgnored, !agrees, self.from < copy_start);
@@ -74,52 +79,50 @@ impl Fetch {
         })
     }
 
-    /// Whether an answer to one is an answer to the other.
+    /// Whether a response to one fetch is also a response to the other.
     pub fn is_same_request(&self, other: &Fetch) -> bool {
         (self.position(), self.is_leaving) == (other.position(), other.is_leaving)
     }
 
-    /// What the answer depends on.
+    /// Returns the fields that determine the response.
     pub(super) fn position(&self) -> (LeaderEpoch, Offset, Option<LeaderEpoch>) {
         (self.leader_epoch, self.from, self.last_epoch)
     }
 }
 
-/// The answer to a fetch of a log that leads up to the leader's.
+/// The response to a follower whose log is a prefix of the leader's.
 #[derive(Clone, Debug)]
 pub struct Records {
-    /// The leadership that answers.
+    /// The responding leader's epoch.
     pub leader_epoch: LeaderEpoch,
-    /// Verified batches as they stand in the leader's log, from the offset that was asked for. None
-    /// at its end.
+    /// Verified batches, exactly as in the leader's log, from the fetch offset on. Empty at the log
+    /// end.
     pub batches: VecDeque<Batch>,
-    /// No record of them was appended later, by the leader's wall clock in milliseconds.
+    /// Upper bound on the batches' append times, by the leader's wall clock.
     pub append_time_ms: i64,
-    /// The leader's.
     pub high_watermark: Offset,
-    /// The leader's.
     pub log_start: Offset,
 }
 
-/// The answer to a fetch of a log that does not.
+/// The response to a follower whose log diverges from the leader's.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Diverged {
-    /// What is answered.
+    /// The request that this responds to.
     pub fetch: Fetch,
-    /// The largest epoch in the leader's log at or below [`Fetch::last_epoch`]; `None` if all there are
-    /// later.
+    /// The largest epoch in the leader's log at or below [`Fetch::last_epoch`], or `None` if all
+    /// are later.
     pub epoch: Option<LeaderEpoch>,
-    /// That epoch's end offset on the leader, or the first offset that can be copied from it. Without an epoch the
-    /// follower drops its log and begins anew there.
+    /// That epoch's end offset on the leader, or else the first offset that it can replicate.
+    /// Without an epoch, the follower resets its log to this offset.
     pub end: Offset,
-    /// The leader's log start, if copies begin later: what lies between the two is in the tier.
+    /// The leader's log start. If replication starts later, the records in between are in the tier.
     pub log_start: Offset,
-    /// The producer state at `end`, for a follower that begins anew there.
+    /// The producer state at `end`, for a follower that resets its log there.
     pub producers: Bytes,
 }
 
 impl Diverged {
-    /// The answer with the producer state, if the follower needs it. Blocking.
+    /// Adds the producer state if the follower needs it. Blocking.
     pub fn with_producers(mut self, view: &LogView) -> Result<Diverged, LogError> {
         if self.epoch.is_none() {
             self.producers = view.copy_producers()?.into();

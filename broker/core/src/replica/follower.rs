@@ -1,9 +1,9 @@
-//! A follower takes over its leader's log, byte for byte.
+//! The follower role: replicates the leader's log byte for byte.
 //!
-//! It writes only what begins where its log ends, under the epochs of the leader's log, and cuts
-//! what the leader has other records for. Never what is committed: for that an election outside of
-//! the in-sync set has to be decided first. If it was away for so long that the leader's disk has
-//! only what comes later, it begins anew there.
+//! It appends only batches that start at its log end, under their original leader epochs, and
+//! truncates where it diverges from the leader. It never truncates committed records unless the
+//! quorum has recorded an unclean election. If it is so far behind that the leader's disk has only
+//! later records, it resets its log to them.
 
 mod truncation;
 
@@ -15,15 +15,15 @@ use super::effect::{Output, TurnContext};
 use super::fetch::{Diverged, Fetch, Records};
 use super::local::LocalLog;
 
-/// What a follower knows beside its log.
+/// A follower's volatile state.
 pub(super) struct Follower {
     pub(super) epoch: LeaderEpoch,
-    /// It was removed from the partition's replicas, and copies nothing more.
+    /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
     pub(super) agreement: Agreement,
     /// The leader's response, and the offset to truncate to before anything else.
     truncation: Option<(Diverged, Offset)>,
-    /// They begin with an epoch that the epochs file does not name durably yet.
+    /// Records that wait until their epoch is durable in the epochs file.
     epoch_pending: Option<Records>,
 }
 
@@ -45,14 +45,14 @@ impl Follower {
         }
     }
 
-    /// What the leader is to be asked for and told now.
+    /// Returns the fetch to send to the leader now, if any.
     pub(super) fn fetch(&self, local: &LocalLog) -> Option<Fetch> {
         let is_ready = self.truncation.is_none() && !local.failed;
         is_ready.then(|| Fetch {
             leader_epoch: self.epoch,
             from: local.log.end(),
             last_epoch: local.log.last_epoch(),
-            // Its files are about to go, so no leader may count on them.
+            // The files are about to be deleted, so no leader may count on them.
             stored_end: match self.is_leaving {
                 true => Offset::ZERO,
                 false => local.stored_end(),
@@ -66,7 +66,7 @@ impl Follower {
         })
     }
 
-    /// The leader has sent records. Those that come once more are passed over.
+    /// Handles records from the leader, skipping those already in the log.
     pub(super) fn replicate(
         &mut self,
         local: &mut LocalLog,
@@ -78,14 +78,14 @@ impl Follower {
         if records.leader_epoch != self.epoch || is_busy || local.failed {
             return;
         }
-        // A leader sends records only to a log that leads up to its own.
+        // A leader sends records only to a follower whose log is a prefix of its own.
         self.agreement = Agreement::Confirmed;
         if !self.is_leaving {
             self.write(local, context, records, outputs);
         }
     }
 
-    /// The epochs file is as it was asked for.
+    /// Resumes once the new epoch is durable in the epochs file.
     pub(super) fn epoch_begun(
         &mut self,
         local: &mut LocalLog,
@@ -120,8 +120,8 @@ impl Follower {
         self.epoch_pending = waits.then_some(records);
     }
 
-    /// Writes what fits and takes it out of `records`. Returns whether the rest waits for the epochs
-    /// file.
+    /// Appends as many batches as possible and removes them from `records`. Returns whether the
+    /// rest waits for the epochs file.
     fn append(
         &self,
         local: &mut LocalLog,
@@ -129,7 +129,7 @@ impl Follower {
         records: &mut Records,
         outputs: &mut Vec<Output>,
     ) -> bool {
-        // Time retention counts by the leader's clock everywhere.
+        // Use the leader's clock, so that time-based retention agrees on all replicas.
         let now = Now {
             wall_ms: records.append_time_ms,
             ..context.now
@@ -140,7 +140,7 @@ impl Follower {
                 let epoch = header.leader_epoch;
                 let epochs = local.log.last_epoch().unwrap_or_default()..=self.epoch;
                 let fits = header.base_offset == end && epochs.contains(&epoch);
-                // On a full disk the rest is kept for what makes room.
+                // On a full disk, the remaining space is reserved for operations that free space.
                 if !fits || local.is_full(context) {
                     return false;
                 }
@@ -162,8 +162,8 @@ impl Follower {
         false
     }
 
-    /// The leader has other records than this log. An answer to anything but the present fetch is
-    /// late: the log may agree by now, and the leader count on what it holds.
+    /// Handles a divergence response. A response to any but the current fetch is stale: the logs
+    /// may match by now, and the leader may count on these records.
     pub(super) fn diverged(
         &mut self,
         local: &LocalLog,
@@ -176,7 +176,7 @@ impl Follower {
         }
         match truncation::plan(local, &diverged) {
             Err(agreement) => self.agreement = agreement,
-            // It would drop its whole log anyway.
+            // It would discard its whole log anyway.
             Ok(_) if self.is_leaving && diverged.epoch.is_none() => {
                 self.agreement = Agreement::Confirmed;
             }
@@ -189,13 +189,13 @@ impl Follower {
         }
     }
 
-    /// Cuts the log where it has to be cut, or begins it anew. Blocking.
+    /// Performs the pending truncation or reset. Blocking.
     pub(super) fn truncate(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
         let Some((diverged, end)) = self.truncation.take().filter(|_| !local.failed) else {
             return Ok(());
         };
         match truncation::apply(local, &diverged, end) {
-            // The batch that has to go holds the local start.
+            // The batch to truncate contains the local start.
             Err(LogError::OutOfRange { .. }) => {
                 self.agreement = Agreement::DiffersBelowStart;
                 Ok(())
@@ -204,7 +204,8 @@ impl Follower {
         }
     }
 
-    /// The leader waits for what was written to be stored.
+    /// Ends a step by requesting a sync, since the leader waits for the written records to be
+    /// stored.
     pub(super) fn finish(&self, local: &LocalLog, outputs: &mut Vec<Output>) {
         local.need_sync(outputs);
     }

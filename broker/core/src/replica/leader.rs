@@ -1,9 +1,9 @@
-//! The leader of a partition: it alone takes records from clients, says what is committed, and moves
-//! the log start.
+//! The leader role: accepts records from clients, advances the high watermark and moves the log
+//! start.
 //!
-//! The high watermark is the least stored end over the in-sync set, and moves only while there are
-//! enough members. A broker that is alone is a set of one. The leader sees who keeps pace, and asks the
-//! metadata for another set.
+//! The high watermark is the minimum stored end over the ISR, and advances only while the ISR has
+//! its minimum size. A standalone broker has an ISR of one. The leader tracks which followers keep
+//! up and proposes ISR changes to the metadata.
 
 mod age;
 mod append;
@@ -33,18 +33,19 @@ use crate::ids::{BrokerId, Peer};
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
 
-/// What a leader knows beside its log.
+/// A leader's volatile state.
 pub(super) struct Leader {
     pub(super) epoch: LeaderEpoch,
     in_sync: InSync,
-    /// Where the log ended when the leadership began. Readers may have been told of a high watermark
-    /// up to here that this broker has not heard of.
+    /// The log end when this broker became leader. Readers may have seen a high watermark up to
+    /// here that this broker does not know of.
     found_end: LogEnd,
     /// See [`super::Input::Lead`].
     successors: Option<Vec<BrokerId>>,
-    /// It has asked the metadata to resign for this follower, and commits nothing meanwhile.
+    /// Set while the leader has proposed to resign in favour of this follower. It commits nothing
+    /// meanwhile.
     resigns_for: Option<Peer>,
-    /// Appends that wait for the epochs file to name the present epoch, durably.
+    /// Appends that wait until the current epoch is durable in the epochs file.
     epoch_pending: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
     /// The log end when followers last failed to confirm an append without the lease.
@@ -69,8 +70,7 @@ impl Leader {
         }
     }
 
-    /// Leads under this leader epoch, with the in-sync set and the other live replicas of this partition
-    /// epoch.
+    /// Updates the leader epoch, and the ISR and other live replicas of this partition epoch.
     pub(super) fn lead(
         &mut self,
         local: &mut LocalLog,
@@ -90,7 +90,8 @@ impl Leader {
             self.resigns_for = None;
         }
         if epoch != self.epoch {
-            // What followers have reported under an earlier epoch may have been cut since.
+            // Discard the followers' progress from an earlier epoch, since they may have truncated
+            // since.
             self.in_sync = InSync::default();
             self.epoch = epoch;
         }
@@ -100,8 +101,8 @@ impl Leader {
         self.advance(local);
     }
 
-    /// Whether readers can be told of the high watermark: everything that was found is committed, and the log is no
-    /// old copy. One that is empty or all in the tier passes the first test by itself.
+    /// Whether readers may be given the high watermark: the initial log is committed, and it is not
+    /// an old copy. An empty or fully tiered log passes the first test trivially.
     pub(super) fn serves(&self, local: &LocalLog) -> bool {
         let may_be_old = !local.is_verified && self.successors.iter().flatten().next().is_some();
         let shows_all = local.high_watermark >= self.found_end.offset && !may_be_old;
@@ -110,7 +111,7 @@ impl Leader {
             && !self.is_resigning()
     }
 
-    /// Blocking.
+    /// Resets the log to the end of the tier. Blocking.
     pub(super) fn begin_behind_tier(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
         local.begin_behind_tier()?;
         self.found_end = self.found_end.min(LogEnd::of(&local.log));
@@ -129,7 +130,7 @@ impl Leader {
         })
     }
 
-    /// Moves the high watermark to where all in-sync replicas are, if there are enough of them.
+    /// Advances the high watermark to the ISR's minimum stored end, if the ISR is large enough.
     fn advance(&self, local: &mut LocalLog) {
         let is_trusted = !self.is_resigning() && !local.conflicts_with_tier;
         if self.in_sync.count() >= local.config.min_in_sync && is_trusted {
@@ -140,14 +141,15 @@ impl Leader {
         }
     }
 
-    /// Answers what has become durable, and asks for a sync if something still waits for one.
+    /// Acknowledges the requests that have become durable, and requests a sync if others still
+    /// wait.
     pub(super) fn complete(
         &mut self,
         local: &mut LocalLog,
         context: &TurnContext,
         outputs: &mut Vec<Output>,
     ) {
-        // The ISR may have shrunk in this turn.
+        // The ISR may have shrunk in this step.
         self.enforce_lease(local, context, outputs);
         self.advance(local);
         self.fail_overdue(local, context, outputs);
@@ -162,8 +164,8 @@ impl Leader {
         }
     }
 
-    /// A follower reports. What it has stored counts only if its log leads up to this one: it may
-    /// have other records, written under an earlier leader.
+    /// Handles a follower's fetch. Its progress counts only if its log is a prefix of this one,
+    /// since it may hold different records from an earlier leader.
     pub(super) fn fetched(
         &mut self,
         local: &mut LocalLog,
@@ -187,7 +189,7 @@ impl Leader {
         local.is_verified |= self.successors.iter().flatten().any(|id| *id == by.broker);
         let log_start = fetch.log_start.unwrap_or(Offset::MAX);
         self.deletions.report(by, log_start);
-        // It would bring deleted records back if it joined the ISR and were elected.
+        // Keep it out of the ISR: if elected, it would resurrect deleted records.
         if log_start < local.stored_start && self.in_sync.counted().all(|peer| peer != by) {
             return;
         }
@@ -199,8 +201,8 @@ impl Leader {
         }
     }
 
-    /// Time has passed: followers that fall back leave the in-sync set, and what was asked for without an
-    /// answer is asked for again.
+    /// Proposes to remove lagging followers from the ISR, repeats a pending proposal and applies
+    /// retention.
     pub(super) fn tick(
         &mut self,
         local: &mut LocalLog,
@@ -212,7 +214,7 @@ impl Leader {
         self.retain(local, context, outputs);
     }
 
-    /// Whether followers are behind, or the metadata has to say who is in sync.
+    /// Whether followers are behind, or an ISR proposal or deletion is pending.
     pub(super) fn awaits_followers(&self, local: &LocalLog) -> bool {
         self.in_sync.is_awaited(local.log.end())
             || self.is_resigning()
@@ -223,12 +225,12 @@ impl Leader {
         lags.extend(self.in_sync.lags(local.config.min_in_sync, now_ms));
     }
 
-    /// Asks the metadata for another in-sync set if it should have one.
+    /// Proposes a new ISR if it should change.
     fn ask_in_sync(&mut self, local: &LocalLog, context: &TurnContext, outputs: &mut Vec<Output>) {
         if local.failed || context.cut_off {
             return;
         }
-        // An earlier leader may have committed all that was found.
+        // An earlier leader may have committed the whole initial log.
         let committed = local.high_watermark.max(self.found_end.offset);
         let wanted = match self.resigns_for {
             Some(_) => Some(Vec::new()),
@@ -279,7 +281,7 @@ impl Leader {
         }
     }
 
-    /// Retention, where no tier's planner decides on it.
+    /// Applies retention, unless the tier's planner is responsible for it.
     fn retain(&self, local: &mut LocalLog, context: &TurnContext, outputs: &mut Vec<Output>) {
         if local.failed || local.is_tiered() || context.wall_clock_suspect {
             return;
@@ -290,8 +292,8 @@ impl Leader {
         }
     }
 
-    /// Nothing is confirmed any more: storage has failed, or another broker leads. Appends of which
-    /// nothing was written get `refusal`.
+    /// Fails all pending requests, after a storage failure or a loss of leadership. Appends that
+    /// were never written get `refusal`.
     pub(super) fn give_up(&mut self, refusal: &Refusal, outputs: &mut Vec<Output>) {
         self.waiting.give_up(outputs);
         let never_written = self.epoch_pending.take().unwrap_or_default();

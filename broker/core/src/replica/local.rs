@@ -1,5 +1,4 @@
-//! The log on this broker, as leaders and followers alike have it: written in turns, synced
-//! elsewhere.
+//! The local log, common to leaders and followers. It is written in steps and synced by the driver.
 
 use std::ops::Range;
 
@@ -11,38 +10,39 @@ use super::committed::Committed;
 use super::durability::DurabilityClass;
 use super::effect::{Output, TurnContext};
 
-/// A log with what is known of it: how far it is stored, committed and in the tier.
+/// A log, with its stored, committed and tiered offsets.
 pub(super) struct LocalLog {
     pub(super) log: Log,
     pub(super) config: ReplicaConfig,
     class: DurabilityClass,
-    /// Everything below is committed, as far as this broker knows.
+    /// Everything below this is committed, as far as this broker knows.
     pub(super) high_watermark: Offset,
     pub(super) committed: Committed,
-    /// Since the log was opened, a leader or a complete follower has shown that it lacks no committed record.
+    /// Whether a leader or a complete follower has confirmed, since the log was opened, that it
+    /// lacks no committed record.
     pub(super) is_verified: bool,
-    /// The log start that is durable.
+    /// The durable log start.
     pub(super) stored_start: Offset,
-    /// Jobs for the epochs file that have not been reported.
+    /// Number of pending jobs for the epochs file.
     epoch_jobs: usize,
-    /// Where the log is to begin once it is on the medium up to there.
+    /// The requested log start, applied once the log is synced that far.
     start_wanted: Offset,
     sync_running: bool,
-    /// When the oldest unsynced byte was written, by the monotonic clock.
+    /// Monotonic time at which the oldest unsynced byte was written.
     unsynced_since_ms: Option<u64>,
-    /// What the tier holds of the partition; empty if nothing.
+    /// The offsets that the tier holds, possibly empty.
     pub(super) in_tier: Range<Offset>,
     /// The leader's uncommitted records overlap the tier's, and are about to be discarded.
     pub(super) conflicts_with_tier: bool,
-    /// Local copies of what is in the tier go at once.
+    /// Delete local copies of tiered segments immediately.
     pub(super) eager: bool,
-    /// A write or a sync failed: nothing is accepted or confirmed any more.
+    /// A write or sync failed, so nothing more is accepted or acknowledged.
     pub(super) failed: bool,
 }
 
 impl LocalLog {
-    /// All of a log that has just been opened is stored: recovery syncs what it keeps. Of it only what
-    /// is in the tier is known to be committed; the rest is the leader's to say.
+    /// A freshly opened log is fully stored, because recovery syncs what it keeps. Only its tiered
+    /// part is known to be committed; the leader determines the rest.
     pub(super) fn new(log: Log, config: ReplicaConfig) -> LocalLog {
         LocalLog {
             class: DurabilityClass::new(config.durability),
@@ -63,12 +63,12 @@ impl LocalLog {
         }
     }
 
-    /// End of what this broker has stored as the durability class demands.
+    /// Returns the end of what this broker has stored as the durability class requires.
     pub(super) fn stored_end(&self) -> Offset {
         self.class.stored_end(self.log.end(), self.log.synced_end())
     }
 
-    /// Records that everything below is committed.
+    /// Advances the high watermark and the commit mark.
     pub(super) fn commit(&mut self, high_watermark: Offset) {
         self.high_watermark = self.high_watermark.max(high_watermark);
         self.committed.raise(high_watermark);
@@ -92,12 +92,12 @@ impl LocalLog {
         self.config = config;
     }
 
-    /// Whether the disk guard refuses new records.
+    /// Whether the disk guard rejects new records.
     pub(super) fn is_full(&self, context: &TurnContext) -> bool {
         context.storage_full && !self.config.uses_reserve
     }
 
-    /// Writes a batch at the end, under an epoch that may append.
+    /// Appends a batch. The epoch must already be durable.
     pub(super) fn append(
         &mut self,
         batch: &Batch,
@@ -109,27 +109,27 @@ impl LocalLog {
         Ok(appended)
     }
 
-    /// Before the first append of an epoch.
+    /// Requests a write of the epochs file, which must precede an epoch's first append.
     pub(super) fn begin_epoch(&mut self, epoch: LeaderEpoch, outputs: &mut Vec<Output>) {
         self.epoch_jobs += 1;
         outputs.push(Output::BeginEpoch(self.log.begin_epoch(epoch)));
     }
 
-    /// A job for the epochs file has run. Returns whether those who wait for one may go on: the
-    /// file is as it was last asked for only when no other job is under way.
+    /// Handles a finished job for the epochs file. Returns whether waiting appends may resume,
+    /// which requires that no other such job is pending.
     pub(super) fn epoch_begun(&mut self, epoch: LeaderEpoch) -> bool {
         self.epoch_jobs -= 1;
         if self.failed || self.epoch_jobs > 0 {
             return false;
         }
-        // The log may have been cut since, and the epoch with it.
+        // The log may have been truncated since, removing the epoch.
         if self.log.last_epoch() == Some(epoch) {
             self.log.epoch_begun(epoch);
         }
         true
     }
 
-    /// Everything that has to be synced now, if anything has and no sync is running.
+    /// Returns the pending sync work, unless a sync is running.
     pub(super) fn take_sync_job(&mut self) -> Option<SyncJob> {
         if self.failed || self.sync_running {
             return None;
@@ -155,14 +155,15 @@ impl LocalLog {
         self.follow_start(outputs);
     }
 
-    /// Somebody waits for what is written to be stored.
+    /// Requests a sync, because a request waits for the written records to be stored.
     pub(super) fn need_sync(&self, outputs: &mut Vec<Output>) {
         if !self.sync_running && !self.failed && self.stored_end() < self.log.end() {
             outputs.push(Output::NeedSync);
         }
     }
 
-    /// Class `replicated` answers before it syncs, but leaves nothing unsynced for long.
+    /// Durability `replicated` acknowledges before syncing, but bounds how long data stays
+    /// unsynced.
     fn sync_if_due(&self, context: &TurnContext, outputs: &mut Vec<Output>) {
         let since = self.unsynced_since_ms;
         let due = since.is_some_and(|since| {
@@ -173,12 +174,12 @@ impl LocalLog {
         }
     }
 
-    /// Time has passed: roll, background sync, retention of local copies.
+    /// Runs segment rolling, background sync and local retention.
     pub(super) fn tick(&mut self, context: &TurnContext, outputs: &mut Vec<Output>) {
         self.log.expire_producers(context.now);
         match self.log.roll_if_due(context.now) {
             Err(error) if !error.is_full() => return self.storage_failed(error, outputs),
-            // On a full disk it rolls later; retention is what makes room.
+            // On a full disk the roll is retried later, after retention has freed space.
             Ok(_) | Err(_) => {}
         }
         self.sync_if_due(context, outputs);
@@ -201,14 +202,14 @@ impl LocalLog {
             true => self.log.drop_all(log_start, producers)?,
             false => self.log.begin_anew(log_start, local_start, producers)?,
         }
-        // A leader lets go only of what is committed.
+        // A leader only discards committed records.
         self.commit(local_start);
         self.stored_start = self.log.log_start();
         Ok(())
     }
 
-    /// Moves the log start, as soon as the log is on the medium up to there: one that lost its end would begin behind it,
-    /// perhaps in the middle of a batch.
+    /// Advances the log start once the log is synced that far. Otherwise a log that lost its tail
+    /// could start after its end, or in the middle of a batch.
     pub(super) fn move_start(&mut self, to: Offset, outputs: &mut Vec<Output>) {
         self.start_wanted = self.start_wanted.max(to);
         self.follow_start(outputs);
@@ -228,12 +229,12 @@ impl LocalLog {
         }
     }
 
-    /// What an earlier role had in mind counts no more.
+    /// Cancels a log start change requested under an earlier role.
     pub(super) fn forget_wanted_start(&mut self) {
         self.start_wanted = self.log.log_start();
     }
 
-    /// A log start is durable, and segments below it may go.
+    /// Handles a durable log start. Segments below it may be deleted.
     pub(super) fn start_moved(&mut self, start: Offset, outputs: &mut Vec<Output>) {
         if !self.failed {
             self.stored_start = self.stored_start.max(start);
@@ -241,7 +242,7 @@ impl LocalLog {
         }
     }
 
-    /// Whoever had this disk before may have stopped between moving the start and unlinking.
+    /// An earlier process may have stopped between moving the start and unlinking the segments.
     pub(super) fn reclaim_leftovers(&self, outputs: &mut Vec<Output>) {
         if self.log.waits_for_reclaim() {
             outputs.push(Output::NeedReclaim);

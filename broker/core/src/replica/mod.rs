@@ -6,17 +6,17 @@
 //!       |                       |  committed    |  cache only   |
 //! ```
 //!
-//! `log_start ≤ high_watermark ≤ log_end`, and on a leader in class `fsync` also
-//! `high_watermark ≤ synced_end`. With a tier the front of the log may be there alone:
+//! `log_start ≤ high_watermark ≤ log_end`, and on a leader with durability `fsync` also
+//! `high_watermark ≤ synced_end`. The oldest records may exist only in the tier:
 //! `log_start ≤ local_start ≤ log_end`.
 //!
 //! A replica owns its [`Log`] and changes only inside [`Replica::turn`], a function of its state,
-//! the time and its inputs. A turn writes but never syncs: it says what has to be synced, the
-//! driver does that elsewhere and brings the result back as an input of a later turn. No request
-//! is answered but by [`Output::Complete`], and no such output exists before the durability that
-//! the request asked for is there.
+//! the time and its inputs. A step writes but never syncs: it requests a sync, which the driver
+//! runs separately and reports as an input to a later step. Requests complete only through
+//! [`Output::Complete`], which is never emitted before the requested durability is reached.
 //!
-//! What all replicas do with their log is in `local.rs`, the rest in `leader.rs` and `follower.rs`.
+//! `local.rs` has the log handling common to all roles; the rest is in `leader.rs` and
+//! `follower.rs`.
 
 mod committed;
 mod config;
@@ -55,7 +55,7 @@ pub use crate::ids::Peer;
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
 
-/// What readers are shown.
+/// The state that is published to readers.
 #[derive(PartialEq, Eq)]
 struct Published {
     log_start: Offset,
@@ -68,26 +68,26 @@ struct Published {
     is_verified: bool,
 }
 
-/// One partition on this broker. See the module for what always holds.
+/// One partition on this broker. The module documentation lists the invariants.
 pub struct Replica {
     local: LocalLog,
     role: Role,
-    /// As of the last turn.
+    /// As of the last step.
     published: Published,
-    /// As of the last turn.
+    /// As of the last step.
     fetch: Option<Fetch>,
 }
 
 enum Role {
-    /// Has not heard yet who leads.
+    /// No role has been assigned yet.
     Idle,
     Leader(Leader),
     Follower(Follower),
 }
 
 impl Replica {
-    /// Takes over a log that has just been opened. Appends are refused until the replica is told to
-    /// lead.
+    /// Takes ownership of a freshly opened log. Appends are rejected until the replica becomes
+    /// leader.
     pub fn new(log: Log, config: ReplicaConfig) -> Replica {
         let (local, role) = (LocalLog::new(log, config), Role::Idle);
         Replica {
@@ -98,7 +98,7 @@ impl Replica {
         }
     }
 
-    /// Applies inputs in order and says what follows from them.
+    /// Applies the inputs in order and returns the resulting outputs.
     pub fn turn(
         &mut self,
         context: &TurnContext,
@@ -132,7 +132,8 @@ impl Replica {
         }
         let published = Published::of(&self.local, &self.role);
         if published != self.published {
-            // Ahead of the answers: who has heard that a record is stored must find it.
+            // Publish before responding, so that a client can read a record as soon as it is
+            // acknowledged.
             outputs.insert(0, Output::Published);
             self.published = published;
         }
@@ -216,7 +217,7 @@ impl Replica {
             (Input::Diverged(diverged), Role::Follower(follower)) => {
                 follower.diverged(local, diverged, outputs);
             }
-            // Late, for a role that this replica had.
+            // Stale input for a previous role.
             (
                 Input::StreamClosed(_)
                 | Input::Retain { .. }
@@ -279,7 +280,7 @@ impl Replica {
         self.local.reclaim_leftovers(outputs);
     }
 
-    /// Leader epochs never go back, and one broker leads under each.
+    /// Asserts that the epoch increases: epochs never go back, and each has one leader.
     fn check_is_later(&self, epoch: LeaderEpoch) {
         let present = self.role.epoch();
         assert!(
@@ -288,9 +289,8 @@ impl Replica {
         );
     }
 
-    /// Everything that has to be synced now, if anything has and no sync is running. The driver
-    /// runs the job outside of the turn and answers with [`Input::Synced`] or
-    /// [`Input::Abandon`].
+    /// Returns the pending sync work, unless a sync is running. The driver runs the job outside the
+    /// step and reports back with [`Input::Synced`] or [`Input::Abandon`].
     pub fn take_sync_job(&mut self) -> Option<SyncJob> {
         self.local.take_sync_job()
     }
@@ -304,8 +304,8 @@ impl Replica {
         }
     }
 
-    /// Cuts the log after [`Output::NeedTruncate`], or begins it anew. Blocking. What follows
-    /// from it, the next turn says, with inputs or without.
+    /// Truncates or resets the log after [`Output::NeedTruncate`]. Blocking. The next step emits
+    /// the resulting outputs, even without inputs.
     pub fn truncate(&mut self) -> Result<(), LogError> {
         match &mut self.role {
             Role::Follower(follower) => follower.truncate(&mut self.local),
@@ -314,8 +314,8 @@ impl Replica {
         }
     }
 
-    /// Whether [`Input::Tick`] is due each second, and not only when retention is: the high watermark has to be persisted,
-    /// or this leader waits for followers or for the metadata.
+    /// Whether [`Input::Tick`] is needed every second rather than only for retention: the high
+    /// watermark must be persisted, or this leader is waiting for followers or the metadata.
     pub fn needs_tick(&self) -> bool {
         let waits = matches!(&self.role, Role::Leader(it) if it.awaits_followers(&self.local));
         waits || self.local.committed.is_dirty()
@@ -341,33 +341,32 @@ impl Replica {
         }
     }
 
-    /// A snapshot for readers; they may see what lies below the high watermark.
+    /// Returns a snapshot for readers, who may read below the high watermark.
     pub fn view(&self) -> LogView {
         self.local.log.view()
     }
 
-    /// What of the log could be uploaded.
+    /// Returns the part of the log that could be uploaded.
     pub fn tier_view(&self) -> TierView {
         self.local.tier_view(self.leader_epoch())
     }
 
-    /// Everything below is committed.
+    /// Returns the offset below which all records are committed.
     pub fn high_watermark(&self) -> Offset {
         self.local.high_watermark
     }
 
-    /// The epoch under which this broker leads and may tell readers of its high watermark; `None`
-    /// while it does not.
+    /// Returns the leader epoch if this replica leads and may report its high watermark to readers.
     pub fn leader_epoch(&self) -> Option<LeaderEpoch> {
         self.role.leader_epoch(&self.local)
     }
 
-    /// The log, to look at.
     pub fn log(&self) -> &Log {
         &self.local.log
     }
 
-    /// Clean stop: everything is synced and closed. Unanswered requests must have been answered.
+    /// Syncs and closes the log for a clean shutdown. All pending requests must have been
+    /// completed.
     pub fn close(mut self) -> Result<(), LogError> {
         self.local.committed.persist(&self.local.log)?;
         self.local.log.close()
@@ -387,13 +386,13 @@ impl Replica {
         );
         assert!(
             high_watermark <= end,
-            "high watermark {high_watermark} is behind the log end {end}"
+            "high watermark {high_watermark} is beyond the log end {end}"
         );
     }
 }
 
 impl Role {
-    /// The leadership that it has heard of last.
+    /// Returns the latest known leader epoch.
     fn epoch(&self) -> Option<LeaderEpoch> {
         match self {
             Role::Idle => None,

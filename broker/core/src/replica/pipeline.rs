@@ -1,8 +1,8 @@
-//! The batches of one idempotent producer for one partition on one connection.
+//! Tracks one idempotent producer's batches for one partition on one connection.
 //!
-//! Kafka accepts any sequence from a producer that a partition does not know, which lets producers survive a topic that is
-//! created again. It also lets a second batch overtake a rejected first one. The connection sees every batch and every
-//! rejection in order, so it tells the leader which case it is.
+//! Kafka accepts any sequence from a producer that a partition does not know, which lets producers
+//! survive a recreated topic. But that also lets a second batch overtake a rejected first one. The
+//! connection sees every batch and rejection in order, so it tells the leader which case applies.
 
 /// The position of a batch among its producer's unacknowledged batches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -12,9 +12,11 @@ pub enum PipelinePosition {
     Unknown,
     /// An earlier batch is in flight, or was rejected and will be resent.
     Behind,
-    /// No earlier batch is open on this connection. One may be open on a connection to a former leader.
+    /// No earlier batch is outstanding on this connection. One may be on a connection to a former
+    /// leader.
     First,
-    /// The batch is resent. Clients resend their oldest batch first, so no earlier one is open anywhere.
+    /// The batch is resent. Clients resend their oldest batch first, so no earlier one is
+    /// outstanding anywhere.
     Resent,
 }
 

@@ -1,10 +1,10 @@
-//! What programs are told of a replica's refusals.
+//! Machine-readable reasons and details of a replica's errors.
 
 use super::Refusal;
 use crate::reason::{Facts, Reason};
 
 impl Refusal {
-    /// The stable reason.
+    /// Returns the stable error reason.
     pub fn reason(&self) -> Reason {
         match self {
             Refusal::NotLeader => Reason::NotLeader,
@@ -29,7 +29,7 @@ impl Refusal {
         }
     }
 
-    /// The field of the request that is at fault, if one is.
+    /// Returns the invalid field of the request, if any.
     pub fn field(&self) -> Option<&'static str> {
         match self {
             Refusal::TooLarge { .. } | Refusal::ControlBatch | Refusal::Transactional => {
@@ -43,7 +43,7 @@ impl Refusal {
         }
     }
 
-    /// The facts by name.
+    /// Returns machine-readable details as key-value pairs.
     pub fn facts(&self) -> Facts {
         match self {
             Refusal::TooLarge { max, .. } => vec![("message_bytes_max", max.to_string())],

@@ -1,4 +1,5 @@
-//! A replica on a simulated disk, turn by turn: what is answered when, and what is refused.
+//! A replica on a simulated disk, step by step: when requests are acknowledged, and which are
+//! rejected.
 
 mod age;
 mod committed;
@@ -34,7 +35,7 @@ struct Bench {
     cut_off: bool,
     within_grace: bool,
     partition_epoch: u32,
-    /// The in-sync set that the metadata was last asked for.
+    /// The ISR that the replica last proposed.
     asked: Option<ProposedInSync>,
     next_ticket: u64,
 }
@@ -69,7 +70,7 @@ impl Bench {
         bench
     }
 
-    /// The replica as a broker finds it that starts with this disk. It leads nothing yet.
+    /// Opens the replica as a starting broker does. It has no role yet.
     fn open(disk: Arc<SimDisk>, config: ReplicaConfig) -> Bench {
         let marks = Arc::new(MarkStore::open(disk.clone(), 1).unwrap());
         let files = Arc::new(FileCache::new(16));
@@ -115,12 +116,12 @@ impl Bench {
         let publishes = |output: &Output| matches!(output, Output::Published);
         assert!(
             !outputs.iter().skip(1).any(publishes),
-            "readers are shown what there is before anybody is answered"
+            "the view is published before any response"
         );
         outputs
     }
 
-    /// One append, and the epochs file if it is the first. Returns answers that came at once.
+    /// Runs one append, and the epochs file job if needed. Returns the immediate responses.
     fn append(&mut self, append: Append) -> Vec<(u64, Result<Outcome, Refusal>)> {
         let mut outputs = self.turn([Input::Append(append)]);
         while let Some(epoch) = outputs.iter().find_map(|output| match output {
@@ -361,7 +362,7 @@ fn after_a_refusal_the_rest_of_the_window_is_refused_and_answers_keep_the_order(
     assert!(send(&mut bench, 0, 0, batch_of(1, None)).is_empty());
     assert!(
         send(&mut bench, 0, 1, batch_of(1, unknown)).is_empty(),
-        "refused, but in line"
+        "the rejection waits in the queue"
     );
     assert!(send(&mut bench, 0, 2, batch_of(1, None)).is_empty());
     assert!(send(&mut bench, 1, 0, batch_of(1, None)).is_empty());
@@ -373,7 +374,7 @@ fn after_a_refusal_the_rest_of_the_window_is_refused_and_answers_keep_the_order(
     let refused = [Err(Refusal::UnknownProducer), Err(Refusal::OrderBroken)];
     assert_eq!(results[0], Ok(()));
     assert_eq!(results[1..3], refused);
-    assert_eq!(results[3], Ok(()), "a higher window goes on");
+    assert_eq!(results[3], Ok(()), "a higher window is accepted");
     assert_eq!(bench.replica.log().end(), Offset::new(2));
 }
 
@@ -456,7 +457,7 @@ fn when_storage_fails_what_was_written_is_unknown_and_nothing_more_is_taken() {
     assert_eq!(failed, [(1, Err(Refusal::OutcomeUnknown))]);
     assert!(
         answers(bench.turn([Input::Synced(job.end)])).is_empty(),
-        "a late sync is not believed"
+        "a late sync is ignored"
     );
     let request = bench.request(batch_of(1, None));
     assert_eq!(
@@ -492,7 +493,7 @@ fn deleted_records_are_answered_when_the_new_start_is_durable() {
     let unsynced = start(delete(&mut bench, Some(3)));
     assert!(
         unsynced.is_none(),
-        "a log must not begin behind what it may lose"
+        "the log start must not pass the synced end"
     );
     let sync = bench.replica.take_sync_job().unwrap();
     sync.run().unwrap();

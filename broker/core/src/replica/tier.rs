@@ -1,14 +1,14 @@
-//! What the tier makes of a replica: its local copies may go, and its log start follows the tier's
-//! planner.
+//! A replica's interaction with the tier: local copies may be deleted, and the log start follows
+//! the tier's planner.
 //!
 //! ```text
 //!   log start        local start       tiered end       high watermark    log end
 //!       |  in the tier    |  in the tier    |  on the local  |                |
-//!       |  alone          |  and local      |  disk alone    |                |
+//!       |  only           |  and local      |  disk only     |                |
 //! ```
 //!
-//! `log_start ≤ local_start ≤ log_end`, and `local_start ≤ max(log_start, tiered_end)`: nothing is
-//! dropped that is not in the tier.
+//! `log_start ≤ local_start ≤ log_end`, and `local_start ≤ max(log_start, tiered_end)`: no local
+//! record is dropped unless it is in the tier.
 
 use std::ops::Range;
 
@@ -19,39 +19,39 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::effect::{Output, TurnContext};
 use super::local::LocalLog;
 
-/// What a broker's tier is shown of a replica.
+/// The view of a replica that the tier's planner and uploader use.
 #[derive(Clone)]
 pub struct TierView {
-    /// First offset that may be read, as far as that is durable: what the tier lets go for it must
-    /// not be asked for again after a crash.
+    /// The durable log start. It must be durable, so that objects deleted below it are never
+    /// requested after a crash.
     pub log_start: Offset,
     /// First offset on the local disk. At least the log start.
     pub local_start: Offset,
-    /// What lies below is committed and on the medium: as far as uploads may go.
+    /// Upload limit: everything below is committed and synced.
     pub limit: Offset,
-    /// Offset of the next record.
+    /// The log end offset.
     pub end: Offset,
-    /// The epoch under which this broker leads; `None` while it does not.
+    /// The leader epoch, or `None` if this broker is not the leader.
     pub leader_epoch: Option<LeaderEpoch>,
-    /// To read segments with.
+    /// For reading the segments.
     pub view: LogView,
     /// Sealed segments on the local disk that end at or below `limit`, oldest first.
     pub sealed: Vec<SealedSegment>,
-    /// Bytes of the segments behind them.
+    /// Total size of the segments after `sealed`.
     pub rest_bytes: u64,
 }
 
-/// An unclean election, after which the tier may hold other records than the leader's log.
+/// An unclean election, after which the tier may hold different records than the leader's log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct UncleanElection {
-    /// The leader epoch that it began.
+    /// The leader epoch that the election started.
     pub loss_epoch: LeaderEpoch,
     /// The leader epoch of the tier's head.
     pub tier_epoch: LeaderEpoch,
 }
 
 impl LocalLog {
-    /// What of the log could be uploaded.
+    /// Returns the part of the log that could be uploaded.
     pub(super) fn tier_view(&self, leader_epoch: Option<LeaderEpoch>) -> TierView {
         let limit = self.uploadable_end();
         let sealed = self.log.sealed(limit);
@@ -72,7 +72,8 @@ impl LocalLog {
         }
     }
 
-    /// Nothing at or above this was ever uploaded from this log: it may still be another record.
+    /// Nothing at or above this offset was uploaded from this log, because it could still be
+    /// replaced.
     fn uploadable_end(&self) -> Offset {
         let durable = self.high_watermark.min(self.log.synced_end());
         planted::instead(Bug::UploadUnsynced, durable, self.log.end())
@@ -92,13 +93,14 @@ impl LocalLog {
         }
     }
 
-    /// Local copies below may go: the tier has the same records.
+    /// Local copies below this offset may be deleted, because the tier has the same records.
     fn tiered_end(&self) -> Offset {
         self.in_tier.end.min(self.uploadable_end())
     }
 
-    /// Whether the tier has records that the log has lost, as all replicas may have after a power cut. Who leads has to
-    /// begin anew behind them, or others would get their offsets.
+    /// Whether the tier has records that the log has lost, as all replicas can after a power
+    /// failure. A leader must then reset its log to the tier's end, or it would reuse their
+    /// offsets.
     pub(super) fn is_behind_tier(&self) -> bool {
         self.log.end() < self.in_tier.end || self.conflicts_with_tier
     }
@@ -111,7 +113,7 @@ impl LocalLog {
             && committed.is_some_and(|committed| committed < self.in_tier.end);
     }
 
-    /// Goes on behind what the tier holds. Blocking.
+    /// Resets the log to the end of the tier. Blocking.
     pub(super) fn begin_behind_tier(&mut self) -> Result<(), LogError> {
         if !self.is_behind_tier() || self.failed {
             return Ok(());
@@ -129,14 +131,15 @@ impl LocalLog {
         }
     }
 
-    /// Whether total retention spans two places, so that the tier's planner decides on it. What is
-    /// in the tier alone is known before its head is.
+    /// Whether total retention spans the disk and the tier, so that the tier's planner decides it.
+    /// Records that are only in the tier are detected even before the head is known.
     pub(super) fn is_tiered(&self) -> bool {
         let tier_has_any = self.tiered_end().max(self.log.local_start()) > self.log.log_start();
         self.config.tiering || tier_has_any
     }
 
-    /// Local retention. Copies that are safe in the tier go before produce has to be refused.
+    /// Applies local retention. On a full disk, all tiered copies are deleted to keep accepting
+    /// writes.
     pub(super) fn drop_tiered(&mut self, context: &TurnContext, outputs: &mut Vec<Output>) {
         let keep = if self.eager || context.storage_full {
             LocalRetention {
@@ -145,7 +148,7 @@ impl LocalLog {
             }
         } else {
             LocalRetention {
-                // No clock is asked for what goes at once.
+                // Immediate deletion does not depend on the clock.
                 ms: self
                     .config
                     .local_retention_ms
@@ -160,7 +163,7 @@ impl LocalLog {
         };
         assert!(
             to <= tiered_end,
-            "local copies up to {to} would go, the tier has them up to {}",
+            "local copies up to {to} would be deleted, but the tier ends at {}",
             self.tiered_end()
         );
         match self.log.drop_local(to) {

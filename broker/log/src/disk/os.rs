@@ -1,8 +1,8 @@
-//! The operating system's disk. The one file of this crate that touches `std::fs`.
+//! The real file system. This is the only file in the crate that uses `std::fs`.
 #![expect(
     clippy::disallowed_types,
     clippy::disallowed_methods,
-    reason = "the fence's one gate"
+    reason = "the only module allowed to use the file system"
 )]
 
 use super::{Disk, DiskFile, DiskSpace, check_path};
@@ -14,21 +14,23 @@ use std::io::{self, IoSlice, IoSliceMut};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Name of the lock file in the data directory; it holds nothing.
+/// Name of the empty lock file in the data directory.
 const LOCK_FILE: &str = "LOCK";
 
-/// Slices handed to one `pwritev`; Linux takes at most `IOV_MAX` = 1024.
+/// Maximum slices per `pwritev` call; `IOV_MAX` is 1024 on Linux.
 const SLICES_PER_WRITE_MAX: usize = 1024;
 
-/// A directory of the operating system. A data directory is locked for as long as this value lives; a shared one is not.
+/// A directory on the real file system. A data directory stays locked while this value lives; a
+/// shared directory is not locked.
 pub struct OsDisk {
     root: PathBuf,
-    /// Holds the lock; the kernel releases it when the process dies, however it dies.
+    /// Holds the lock. The kernel releases it when the process exits for any reason.
     lock: Option<File>,
 }
 
 impl OsDisk {
-    /// Opens a data directory, making it if it is absent. Fails with `ResourceBusy` if another process has it open.
+    /// Opens a data directory, creating it if absent. Fails with `ResourceBusy` if another process
+    /// has it open.
     pub fn open(root: &Path) -> io::Result<OsDisk> {
         let root = make_root(root)?;
         let lock = open_file(&root.join(LOCK_FILE), true)?;
@@ -48,8 +50,9 @@ impl OsDisk {
         }
     }
 
-    /// Opens a directory that other processes use at the same time, making it if it is absent: a tier that several brokers
-    /// share. Takes no lock and leaves no file of its own; what is in it is kept apart by names that nobody takes twice.
+    /// Opens a directory that other processes use concurrently, such as a tier shared by several
+    /// brokers, creating it if absent. Takes no lock and creates no lock file: writers avoid
+    /// conflicts by using unique names.
     pub fn open_shared(root: &Path) -> io::Result<OsDisk> {
         Ok(OsDisk {
             root: make_root(root)?,
@@ -65,19 +68,19 @@ impl OsDisk {
 
 impl Drop for OsDisk {
     fn drop(&mut self) {
-        // Closing is not enough: a child process shares the lock between its fork and its exec.
+        // Closing the file is not enough: a child process shares the lock between fork and exec.
         if let Some(lock) = &self.lock {
             let _ = rustix::fs::flock(lock, FlockOperation::Unlock);
         }
     }
 }
 
-/// The absolute path of a directory that is there, durably, when this returns.
+/// Durably creates the directory if absent and returns its absolute path.
 fn make_root(root: &Path) -> io::Result<PathBuf> {
     let root = std::path::absolute(root)?;
     let made = root.ancestors().take_while(|dir| !dir.exists()).count();
     std::fs::create_dir_all(&root)?;
-    // Each new directory is durable with the one above it.
+    // A new directory becomes durable when its parent is synced.
     for parent in root.ancestors().skip(1).take(made) {
         File::open(parent)?.sync_all()?;
     }
@@ -91,7 +94,7 @@ fn open_file(path: &Path, create: bool) -> io::Result<File> {
     } else {
         flags
     };
-    // Records are nobody else's to read.
+    // Records must not be world-readable.
     let mode = Mode::RUSR | Mode::WUSR | Mode::RGRP;
     Ok(File::from(retry_on_intr(|| {
         rustix::fs::open(path, flags, mode)
@@ -114,7 +117,8 @@ impl Disk for OsDisk {
         let mut names = Vec::new();
         for entry in std::fs::read_dir(self.at(dir)?)? {
             let entry = entry?;
-            // None of our names is other than ASCII: a foreign one only has to show in the list.
+            // Our names are all ASCII, so a lossy conversion only affects foreign files, which just
+            // need to be listed.
             let name = entry.file_name().to_string_lossy().into_owned();
             names.push((name, entry.file_type()?.is_dir()));
         }
@@ -160,8 +164,9 @@ impl Disk for OsDisk {
 
 struct OsFile {
     file: File,
-    /// Whether a sync has failed. The kernel tells of a failure once: of two callers at the same time one would take what
-    /// the other lost for durable, so they take turns, and after a failure all fail.
+    /// Whether a sync has failed. The kernel reports a failure only once, so one of two concurrent
+    /// callers would take lost data for durable. Syncs are therefore serialized, and all fail after
+    /// the first failure.
     sync_has_failed: Mutex<bool>,
 }
 
@@ -189,7 +194,7 @@ impl DiskFile for OsFile {
                 break;
             }
         }
-        // There may be room for more than was asked for.
+        // The capacity may exceed `len`, so more may have been read.
         bytes.truncate(len);
         Ok(bytes)
     }
@@ -204,7 +209,7 @@ impl DiskFile for OsFile {
             match read {
                 Ok(0) => break,
                 Ok(read) => done += read,
-                // Where the file system cannot promise it, nobody can.
+                // The data is not cached, or non-blocking reads are not supported.
                 Err(Errno::AGAIN | Errno::OPNOTSUPP | Errno::NOSYS) => {
                     return Err(io::ErrorKind::WouldBlock.into());
                 }
@@ -215,8 +220,8 @@ impl DiskFile for OsFile {
     }
 
     fn read_at_medium(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        // The whole file: the page cache keeps in one piece what was written at once, and drops no piece that reaches
-        // beyond a range.
+        // Evict the whole file: the page cache keeps data written together in one folio, and does
+        // not evict a folio that extends beyond the given range.
         rustix::fs::fadvise(&self.file, 0, None, Advice::DontNeed)?;
         self.read_at(buf, position)
     }
@@ -224,7 +229,7 @@ impl DiskFile for OsFile {
     fn write_at(&self, slices: &[&[u8]], mut position: u64) -> io::Result<()> {
         let mut slices: Vec<IoSlice<'_>> = slices.iter().map(|slice| IoSlice::new(slice)).collect();
         let mut rest = slices.as_mut_slice();
-        // Skips leading empty slices, so that an empty `rest` means that all is written.
+        // Skip leading empty slices, so that an empty `rest` means everything is written.
         IoSlice::advance_slices(&mut rest, 0);
         while !rest.is_empty() {
             let now = rest.get(..SLICES_PER_WRITE_MAX).unwrap_or(rest);
@@ -245,7 +250,7 @@ impl DiskFile for OsFile {
         if *failed {
             return Err(io::Error::other("an earlier sync of this file failed"));
         }
-        // No retry, not even when interrupted: after a failure the pages may count as clean.
+        // Never retry, not even on EINTR: after a failure the pages may be marked clean.
         let synced = rustix::fs::fdatasync(&self.file);
         *failed = synced.is_err();
         Ok(synced?)
@@ -290,7 +295,7 @@ mod tests {
     fn what_was_written_at_once_is_read_from_the_medium_in_parts() {
         const TMPFS_MAGIC: i64 = 0x0102_1994;
         const MIB: usize = 1 << 20;
-        // tmpfs has no medium but memory, and many systems mount it on /tmp.
+        // tmpfs has no backing device, and many systems mount it on /tmp.
         let dir = [std::env::temp_dir(), "/var/tmp".into()]
             .into_iter()
             .filter_map(|parent| tempfile::tempdir_in(parent).ok())
@@ -303,7 +308,7 @@ mod tests {
         let mut part = vec![0; MIB / 4];
         let read = file.read_at_medium(&mut part, MIB as u64).unwrap();
         assert_eq!((read, part[0]), (MIB / 4, 7));
-        // Nothing else of it is in memory any more.
+        // The rest of the file is no longer cached.
         let error = file.read_at_now(&mut part, 3 * MIB as u64).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::WouldBlock);
     }

@@ -1,8 +1,9 @@
-//! A simulated disk: deterministic, loses what was not synced, fails to order.
+//! A deterministic simulated disk that loses unsynced data and fails on demand.
 //!
-//! Two images are kept, what processes see and what the medium holds. [`SimDisk::crash`] makes of them what power loss
-//! would leave: each unsynced page kept, lost or torn at any byte, each unsynced change of names kept or lost, whatever
-//! the order in which they were made.
+//! It keeps two images: the page cache that processes see, and the device's contents.
+//! [`SimDisk::crash`] derives from them the state after power loss: each unsynced page is kept,
+//! lost or torn at any byte, and each unsynced directory change is kept or lost, regardless of
+//! order.
 #![expect(
     clippy::indexing_slicing,
     reason = "not for production: its own bugs should panic"
@@ -27,7 +28,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tree::{NodeId, Tree};
 
-/// A simulated data directory. A clone is the same disk; `snapshot` and `crash` make others.
+/// A simulated data directory. Clones share the same disk; `snapshot` and `crash` create
+/// independent ones.
 #[derive(Clone)]
 pub struct SimDisk {
     state: Arc<Mutex<State>>,
@@ -63,7 +65,7 @@ impl SimDisk {
         }
     }
 
-    /// The disk after power loss now. This one goes on unchanged.
+    /// Returns the disk as power loss would leave it now. `self` is unchanged.
     pub fn crash(&self, survival: Survival) -> SimDisk {
         let state = self.lock();
         let mut rng = match survival {
@@ -74,17 +76,17 @@ impl SimDisk {
         SimDisk::with_tree(tree, rng, state.capacity_bytes)
     }
 
-    /// A copy with all that is synced and unsynced, without the faults. Shares pages until they change.
+    /// Returns a copy-on-write copy of the synced and unsynced state, without the injected faults.
     pub fn snapshot(&self) -> SimDisk {
         self.lock().snapshot()
     }
 
-    /// From now on keeps a snapshot after every call that changes something.
+    /// Starts recording a snapshot after every mutating call.
     pub fn keep_images(&self) {
         self.lock().images = Some(Vec::new());
     }
 
-    /// The snapshots kept since `keep_images`, or since the last call of this.
+    /// Returns the snapshots recorded since `keep_images` or the previous call.
     pub fn take_images(&self) -> Vec<SimDisk> {
         self.lock()
             .images
@@ -93,27 +95,26 @@ impl SimDisk {
             .unwrap_or_default()
     }
 
-    /// Orders a fault.
     pub fn inject(&self, fault: Fault) -> FaultId {
         self.lock().faults.inject(fault)
     }
 
-    /// How often a fault has struck: a test whose fault never did proves nothing.
+    /// Returns how often a fault has triggered. A test whose fault never triggered proves nothing.
     pub fn struck(&self, fault: FaultId) -> u64 {
         self.lock().faults.struck(fault)
     }
 
-    /// Heals everything that was injected.
+    /// Removes all injected faults.
     pub fn clear_faults(&self) {
         self.lock().faults = Faults::default();
     }
 
-    /// Size of the file system: a write that needs more fails with ENOSPC.
+    /// Sets the size of the file system. A write that needs more space fails with ENOSPC.
     pub fn set_capacity(&self, bytes: u64) {
         self.lock().capacity_bytes = bytes;
     }
 
-    /// Calls so far, failed ones too.
+    /// Returns the number of calls so far, including failed ones.
     pub fn ops(&self) -> u64 {
         self.lock().ops
     }
@@ -129,24 +130,25 @@ impl SimDisk {
             .collect()
     }
 
-    /// Contents of a file, if it is there.
+    /// Returns the contents of a file, if it exists.
     pub fn read(&self, path: &Path) -> Option<Vec<u8>> {
         let mut state = self.lock();
         let file = state.tree.file(path).ok()?;
         Some(state.tree.content(file).bytes())
     }
 
-    /// Flips a bit of a file, in memory and on the medium. Panics if the byte is not there.
+    /// Flips a bit of a file, in the cache and on the device. Panics if the byte does not exist.
     pub fn corrupt(&self, path: &Path, byte: u64, bit: u8) {
         self.lock().existing(path).flip(byte, bit);
     }
 
-    /// Cuts or extends a file, in memory and on the medium. Panics if it is not there.
+    /// Truncates or extends a file, in the cache and on the device. Panics if the file does not
+    /// exist.
     pub fn truncate(&self, path: &Path, len: u64) {
         self.lock().existing(path).cut(len);
     }
 
-    /// Puts a file, durable with its directories, in place of what is there.
+    /// Creates or replaces a file, and makes it and its directories durable.
     pub fn put(&self, path: &Path, bytes: &[u8]) {
         let mut state = self.lock();
         let parent = path.parent().expect("a file has a directory");
@@ -169,7 +171,7 @@ impl SimDisk {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Counts a call, lets it fail if that was ordered, and keeps an image of what it leaves.
+    /// Counts a call, fails it if an injected fault matches, and records a snapshot of the result.
     fn call<T>(
         &self,
         op: SimOp,
@@ -179,7 +181,7 @@ impl SimDisk {
         self.call_or(op, path, act, |_| {})
     }
 
-    /// The same for a call that leaves something behind when it fails.
+    /// Like `call`, for an operation that has side effects when it fails.
     fn call_or<T>(
         &self,
         op: SimOp,
@@ -213,7 +215,7 @@ impl State {
             return;
         }
         let image = self.snapshot();
-        self.images.as_mut().expect("images are kept").push(image);
+        self.images.as_mut().expect("snapshots are being recorded").push(image);
     }
 
     fn existing(&mut self, path: &Path) -> &mut Content {

@@ -1,12 +1,13 @@
-//! The contract of [`Disk`], run against every implementation.
-#![expect(clippy::indexing_slicing, reason = "a broken promise should panic")]
+//! Conformance suite for [`Disk`], run against every implementation.
+#![expect(clippy::indexing_slicing, reason = "a contract violation should panic")]
 
 use super::{Disk, DiskFile};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Checks one implementation; panics at the first broken promise. `make` returns a fresh, empty data directory.
+/// Checks one implementation and panics at the first contract violation. `make` returns a fresh,
+/// empty data directory.
 pub fn run<D: Disk>(make: impl Fn() -> D) {
     let promises: [fn(&dyn Disk); 18] = [
         an_absent_file_is_not_found,
@@ -69,10 +70,10 @@ fn an_absent_file_is_not_found(disk: &dyn Disk) {
     );
     assert_eq!(kind(disk.list(path)), Some(io::ErrorKind::NotFound));
     assert_eq!(kind(disk.sync_dir(path)), Some(io::ErrorKind::NotFound));
-    assert!(!disk.exists(path).expect("an answer"));
-    assert!(!disk.exists(Path::new("no/parent")).expect("an answer"));
+    assert!(!disk.exists(path).expect("an existence check"));
+    assert!(!disk.exists(Path::new("no/parent")).expect("an existence check"));
     create(disk, "absent");
-    assert!(disk.exists(path).expect("an answer"));
+    assert!(disk.exists(path).expect("an existence check"));
 }
 
 fn all_slices_are_written_one_behind_the_other(disk: &dyn Disk) {
@@ -105,7 +106,7 @@ fn a_read_is_short_only_at_the_end(disk: &dyn Disk) {
         }
         let mut buf = vec![0; count];
         match file.read_at_now(&mut buf, position as u64) {
-            // Not every file system promises it.
+            // Not every file system supports non-blocking reads.
             Err(error) => assert_eq!(error.kind(), io::ErrorKind::WouldBlock),
             Ok(got) => assert_eq!((got, &*buf), (count, &bytes[position..position + count])),
         }
@@ -138,11 +139,11 @@ fn a_gap_reads_as_zeros(disk: &dyn Disk) {
 fn bytes_that_were_cut_never_come_back(disk: &dyn Disk) {
     let file = create(disk, "f");
     file.write_at(&[&[7; 10_000]], 0).expect("a write");
-    file.truncate(5_000).expect("a cut");
+    file.truncate(5_000).expect("a truncation");
     assert_eq!(read(&*file), [7; 5_000]);
     file.truncate(12_000).expect("an extension");
     assert_eq!(read(&*file), [[7; 5_000].as_slice(), &[0; 7_000]].concat());
-    file.truncate(0).expect("a cut");
+    file.truncate(0).expect("a truncation");
     file.write_at(&[b"x"], 4_999).expect("a write");
     assert_eq!(read(&*file), [[0; 4_999].as_slice(), b"x"].concat());
 }
@@ -188,7 +189,7 @@ fn a_rename_replaces_a_file(disk: &dyn Disk) {
     new.write_at(&[b"new"], 0).expect("a write");
     disk.rename(Path::new("new"), Path::new("old"))
         .expect("a rename");
-    assert!(!disk.exists(Path::new("new")).expect("an answer"));
+    assert!(!disk.exists(Path::new("new")).expect("an existence check"));
     assert_eq!(read(&*create(disk, "old")), b"new");
     assert_eq!(
         read(&*old),
@@ -200,7 +201,7 @@ fn a_rename_replaces_a_file(disk: &dyn Disk) {
     assert_eq!(read(&*create(disk, "old")), b"NEW");
     let gone = disk.rename(Path::new("old"), Path::new("no/parent"));
     assert_eq!(kind(gone), Some(io::ErrorKind::NotFound));
-    assert!(disk.exists(Path::new("old")).expect("an answer"));
+    assert!(disk.exists(Path::new("old")).expect("an existence check"));
 }
 
 fn a_rename_takes_a_directory_with_all_it_holds(disk: &dyn Disk) {
@@ -230,9 +231,9 @@ fn a_link_is_a_second_name_of_the_same_file(disk: &dyn Disk) {
     assert_eq!(read(&*create(disk, "d/g")), b"ONE");
     disk.rename(Path::new("d/g"), Path::new("f"))
         .expect("nothing to do");
-    assert!(disk.exists(Path::new("f")).expect("an answer"));
+    assert!(disk.exists(Path::new("f")).expect("an existence check"));
     assert!(
-        disk.exists(Path::new("d/g")).expect("an answer"),
+        disk.exists(Path::new("d/g")).expect("an existence check"),
         "a rename of a file to its other name does nothing"
     );
 }
@@ -252,7 +253,7 @@ fn a_link_never_takes_a_name_that_is_there(disk: &dyn Disk) {
     assert_eq!(link("d", "h"), Some(io::ErrorKind::PermissionDenied));
     assert_eq!(link("f", "../h"), Some(io::ErrorKind::InvalidInput));
     assert_eq!(link("../f", "h"), Some(io::ErrorKind::InvalidInput));
-    assert!(!disk.exists(Path::new("h")).expect("an answer"));
+    assert!(!disk.exists(Path::new("h")).expect("an existence check"));
 }
 
 fn a_file_goes_with_its_last_name(disk: &dyn Disk) {
@@ -270,7 +271,7 @@ fn a_removed_file_stays_usable_where_it_is_open(disk: &dyn Disk) {
     let file = create(disk, "f");
     file.write_at(&[b"still"], 0).expect("a write");
     disk.remove_file(Path::new("f")).expect("a removal");
-    assert!(!disk.exists(Path::new("f")).expect("an answer"));
+    assert!(!disk.exists(Path::new("f")).expect("an existence check"));
     file.write_at(&[b" here"], 5).expect("a write");
     file.sync().expect("a sync");
     assert_eq!(read(&*file), b"still here");
@@ -285,7 +286,7 @@ fn handles_of_one_file_see_each_other(disk: &dyn Disk) {
     let (one, other) = (create(disk, "f"), create(disk, "f"));
     one.write_at(&[b"shared"], 0).expect("a write");
     assert_eq!(read(&*other), b"shared");
-    other.truncate(2).expect("a cut");
+    other.truncate(2).expect("a truncation");
     assert_eq!(one.len().expect("a length"), 2);
 }
 
@@ -296,7 +297,7 @@ fn only_an_empty_directory_is_removed(disk: &dyn Disk) {
     assert_eq!(kind(refused), Some(io::ErrorKind::DirectoryNotEmpty));
     disk.remove_file(Path::new("d/f")).expect("a removal");
     disk.remove_dir(Path::new("d")).expect("a removal");
-    assert!(!disk.exists(Path::new("d")).expect("an answer"));
+    assert!(!disk.exists(Path::new("d")).expect("an existence check"));
 }
 
 fn directories_and_files_are_not_mistaken_for_each_other(disk: &dyn Disk) {

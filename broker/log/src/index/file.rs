@@ -1,5 +1,5 @@
-//! The two index files of a segment: written at once, read entry by entry. Anything that does not fit makes the caller
-//! build the index anew.
+//! The two index files of a segment, written whole and read entry by entry. On any mismatch, the
+//! caller rebuilds the index.
 
 use super::{Entry, OffsetEntry, SegmentIndex, TimeEntry};
 use crate::env::LogEnv;
@@ -15,10 +15,11 @@ const OFFSET_MAGIC: [u8; 4] = *b"HWIX";
 const TIME_MAGIC: [u8; 4] = *b"HWT2";
 /// The same layout, with timestamps that ignore batches with an unset maximum.
 const LEGACY_TIME_MAGIC: [u8; 4] = *b"HWTX";
-/// Frame (16) and its payload: base offset, end offset, segment bytes, largest timestamp, entries.
+/// Header size: the frame header (16), then base offset, end offset, segment size, largest
+/// timestamp and entry count.
 const HEAD_BYTES: usize = 16 + 8 + 8 + 8 + 8 + 4;
 
-/// What an index says of its segment: it counts only for a segment that is exactly this.
+/// Describes the indexed segment. The index is valid only for a segment that matches exactly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct IndexHead {
     pub(crate) base_offset: Offset,
@@ -51,7 +52,8 @@ impl IndexHead {
     }
 }
 
-/// Writes both files, each to a temporary name and renamed. Not synced: a torn one does not verify.
+/// Writes both files through a temporary name and a rename. No sync is needed: a torn file fails
+/// verification.
 pub(crate) fn write(
     disk: &dyn Disk,
     key: PartitionKey,
@@ -91,7 +93,8 @@ pub(crate) fn write(
     files::replace(disk, &path, &times, false)
 }
 
-/// The head of a segment's offset index, whatever it says; `None` if absent or damaged.
+/// Reads the header of a segment's offset index without checking it against the segment's end and
+/// size. Returns `None` if it is absent or damaged.
 pub(crate) fn read_head(
     disk: &dyn Disk,
     key: PartitionKey,
@@ -112,7 +115,7 @@ pub(crate) fn read_head(
     Ok(head.filter(|head| head.base_offset == base_offset))
 }
 
-/// An open index file of a segment that is `end_offset` and `segment_bytes` long.
+/// An open index file whose header matches its segment.
 pub(crate) struct IndexFile {
     path: PathBuf,
     file: Arc<dyn DiskFile>,
@@ -145,7 +148,7 @@ impl IndexFile {
         Ok(head.filter(fits).map(|head| IndexFile { path, file, head }))
     }
 
-    /// The offset index, if it fits the segment.
+    /// Opens the offset index, if it matches the segment.
     pub(crate) fn offsets(
         env: &LogEnv,
         key: PartitionKey,
@@ -157,7 +160,7 @@ impl IndexFile {
         IndexFile::open(env, path, OFFSET_MAGIC, base, end, segment_bytes)
     }
 
-    /// The time index, if it fits the segment.
+    /// Opens the time index, if it matches the segment.
     pub(crate) fn times(
         env: &LogEnv,
         key: PartitionKey,
@@ -192,7 +195,8 @@ impl IndexFile {
     }
 }
 
-/// Number of leading entries of `count` for which `before` holds, by bisection. `None` as soon as one is damaged.
+/// Binary search: returns the number of leading entries, out of `count`, for which `before` holds.
+/// Returns `None` on a damaged entry.
 pub(crate) fn partition_point(
     count: u32,
     mut before: impl FnMut(u32) -> Result<Option<bool>, LogError>,
@@ -209,7 +213,8 @@ pub(crate) fn partition_point(
     Ok(Some(low))
 }
 
-/// Reads both files whole, to go on appending to the segment; `None` if they do not fit it or are damaged.
+/// Loads both files in order to resume appending to the segment. Returns `None` if they do not
+/// match it or are damaged.
 pub(crate) fn load(
     env: &LogEnv,
     key: PartitionKey,
@@ -222,7 +227,8 @@ pub(crate) fn load(
         return Ok(None);
     };
     let mut times = IndexFile::times(env, key, base, end, segment_bytes)?;
-    // An append must not wait for a scan of the segment. The first time lookup corrects the timestamps.
+    // An append must not wait for a segment scan. The first timestamp lookup corrects the
+    // timestamps.
     let has_legacy_times = times.is_none();
     if has_legacy_times {
         let path = files::at_offset(key, base, TIME_INDEX);

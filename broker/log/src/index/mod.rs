@@ -1,5 +1,5 @@
-//! Sparse indexes of a segment, derived from its batches: in memory while the segment is active, in two files once it
-//! is sealed or closed.
+//! Sparse indexes of a segment, derived from its batches. They are in memory while the segment is
+//! active, and in two files once it is sealed or closed.
 
 pub(crate) mod file;
 mod offset;
@@ -10,17 +10,17 @@ pub(crate) use time::TimeEntry;
 
 use crate::limits::INDEX_ENTRIES_MAX;
 
-/// A place to start scanning at.
+/// A position from which a scan can start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) relative_offset: u32,
     pub(crate) position: u32,
-    /// Largest timestamp of the segment's records below.
+    /// Largest timestamp of the segment's records before this entry.
     pub(crate) max_before_ms: i64,
 }
 
 impl Entry {
-    /// The segment's beginning, which needs no entry.
+    /// The implicit entry for the start of the segment.
     pub(crate) const FIRST: Entry = Entry {
         relative_offset: 0,
         position: 0,
@@ -36,7 +36,7 @@ pub(crate) struct SegmentIndex {
     pub(crate) max_timestamp_ms: i64,
     /// Loaded from files of an older release, whose timestamps ignore batches with an unset maximum.
     pub(crate) has_legacy_times: bool,
-    /// Least distance of entries, in bytes of the segment.
+    /// Minimum number of segment bytes between two entries.
     interval_bytes: u64,
 }
 
@@ -50,21 +50,23 @@ impl SegmentIndex {
         }
     }
 
-    /// Notes a batch written at `position`. Positions and offsets of a segment fit their entries: it rolls before.
+    /// Indexes a batch written at `position`. Positions and relative offsets fit in `u32`, because
+    /// the segment rolls before they overflow.
     pub(crate) fn note(&mut self, relative_offset: u64, position: u64, max_timestamp_ms: i64) {
         let last = self.entries.last().copied().unwrap_or(Entry::FIRST);
         if position.saturating_sub(u64::from(last.position)) >= self.interval_bytes && position > 0
         {
             self.push(Entry {
-                relative_offset: u32::try_from(relative_offset).expect("the segment rolls before"),
-                position: u32::try_from(position).expect("the segment rolls before"),
+                relative_offset: u32::try_from(relative_offset).expect("the segment rolls before this overflows"),
+                position: u32::try_from(position).expect("the segment rolls before this overflows"),
                 max_before_ms: self.max_timestamp_ms,
             });
         }
         self.max_timestamp_ms = self.max_timestamp_ms.max(max_timestamp_ms);
     }
 
-    /// Raises legacy timestamps to those of a scan. Batches that were appended after the scan began are noted correctly.
+    /// Raises legacy timestamps to those found by a scan. Batches appended after the scan started
+    /// are already indexed correctly.
     pub(crate) fn correct_times(&mut self, scanned: &SegmentIndex) {
         for entry in &mut self.entries {
             let at = scanned
@@ -85,19 +87,19 @@ impl SegmentIndex {
                 at += 1;
                 at % 2 == 0
             });
-            // Batches may be larger than the interval: it is the distance so far that doubles.
+            // Batches may be larger than the interval, so double the actual average distance.
             let distance_bytes = u64::from(entry.position) / INDEX_ENTRIES_MAX as u64;
             self.interval_bytes = self.interval_bytes.max(distance_bytes).saturating_mul(2);
         }
         self.entries.push(entry);
     }
 
-    /// The last entry at or below an offset, and the position of the entry behind it, if there is one.
+    /// Returns the last entry at or below an offset, and the position of the next entry, if any.
     pub(crate) fn at_offset(&self, relative_offset: u64) -> (Entry, Option<u64>) {
         self.around(|entry| u64::from(entry.relative_offset) <= relative_offset)
     }
 
-    /// The last entry below which every timestamp is less than `timestamp_ms`.
+    /// Returns the last entry before which every timestamp is less than `timestamp_ms`.
     pub(crate) fn at_time(&self, timestamp_ms: i64) -> Entry {
         self.around(|entry| entry.max_before_ms < timestamp_ms).0
     }

@@ -1,9 +1,9 @@
-//! Entry of `<base offset>.index`: where in the segment the batch stands that begins at an offset.
+//! Entry of `<base offset>.index`: maps a batch's offset to its position in the segment.
 
 use crate::checksum::crc32c;
 use crate::files::Fields;
 
-/// One entry: the batch at `relative_offset` from the segment's base stands at `position`.
+/// The batch at `relative_offset` from the segment's base offset starts at byte `position`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct OffsetEntry {
     pub(crate) relative_offset: u32,
@@ -22,7 +22,8 @@ impl OffsetEntry {
         into.extend_from_slice(&crc32c(&fields).to_le_bytes());
     }
 
-    /// `None` if the checksum differs; zeros never pass, since the CRC of zeros is not zero.
+    /// Returns `None` on a checksum mismatch. An all-zero entry never passes, because the CRC of
+    /// zeros is not zero.
     pub(crate) fn decode(bytes: &[u8]) -> Option<OffsetEntry> {
         let (fields, crc) = bytes.split_at_checked(8)?;
         if Fields(crc).u32()? != crc32c(fields) {

@@ -1,6 +1,6 @@
 use super::*;
 
-/// Batches of 100 bytes and one record, with timestamps that go up and down.
+/// Indexes single-record batches of 100 bytes, with non-monotonic timestamps.
 fn index(batches: u64, interval_bytes: u32) -> SegmentIndex {
     let mut index = SegmentIndex::new(interval_bytes);
     for n in 0..batches {

@@ -23,7 +23,8 @@ impl TimeEntry {
         into.extend_from_slice(&crc32c(&fields).to_le_bytes());
     }
 
-    /// `None` if the checksum differs; zeros never pass, since the CRC of zeros is not zero.
+    /// Returns `None` on a checksum mismatch. An all-zero entry never passes, because the CRC of
+    /// zeros is not zero.
     pub(crate) fn decode(bytes: &[u8]) -> Option<TimeEntry> {
         let (fields, crc) = bytes.split_at_checked(12)?;
         if Fields(crc).u32()? != crc32c(fields) {

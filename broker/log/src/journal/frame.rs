@@ -1,4 +1,4 @@
-//! A frame: what one sync of the journal makes durable; and the head of a block of frames.
+//! Encoding of journal frames, each made durable by one sync, and of the block header.
 
 use crate::PartitionKey;
 use crate::checksum::crc32c;
@@ -9,20 +9,20 @@ use std::ops::Range;
 use uuid::Uuid;
 
 pub(super) const HEAD_BYTES: usize = 64;
-/// Where frames begin: at multiples of this.
+/// Frames start at multiples of this.
 pub(super) const ALIGN_BYTES: usize = 64;
 const ITEM_BYTES: usize = 56;
 const BLOCK_MAGIC: [u8; 4] = *b"HWJB";
 const MAGIC: [u8; 3] = *b"HWJ";
 const VERSION: u8 = 1;
-/// The head of a block without what fills it up: a frame of the small files, and eight bytes.
+/// Size of a block header without padding: a small-file frame with an 8-byte payload.
 const BLOCK_FRAME_BYTES: usize = 24;
 const KIND_RUN: u32 = 1;
 const KIND_FORGET: u32 = 2;
 
-/// What is being gathered for a frame.
+/// A frame under construction.
 pub(super) struct Draft {
-    /// With room for the head.
+    /// Starts with space for the header.
     bytes: Vec<u8>,
     items: u32,
 }
@@ -37,7 +37,7 @@ impl Default for Draft {
 }
 
 impl Draft {
-    /// Bytes at a position of a segment, which end the log at `end`.
+    /// Adds the bytes at `position` of a segment. `end` is the log end offset after them.
     pub(super) fn run(
         &mut self,
         key: PartitionKey,
@@ -51,7 +51,7 @@ impl Draft {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// What earlier frames hold of this partition counts no more.
+    /// Adds an item that invalidates this partition's data in earlier frames.
     pub(super) fn forget(&mut self, key: PartitionKey) {
         self.item(key, KIND_FORGET, 0, [0; 3]);
     }
@@ -72,12 +72,12 @@ impl Draft {
         self.items == 0
     }
 
-    /// Bytes of the whole frame.
+    /// Returns the size of the frame, including padding.
     pub(super) fn len(&self) -> u64 {
         self.bytes.len().next_multiple_of(ALIGN_BYTES) as u64
     }
 
-    /// The frame, ready to be written.
+    /// Returns the encoded frame.
     pub(super) fn finish(self, salt: u64, number: u64, live_from: u64) -> Vec<u8> {
         let Draft { mut bytes, items } = self;
         let payload = u32::try_from(bytes.len() - HEAD_BYTES).expect("a block is smaller");
@@ -102,20 +102,22 @@ impl Draft {
     }
 }
 
-/// The head of a frame that verifies.
+/// The header of a verified frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Head {
     pub(super) version: u8,
     pub(super) number: u64,
-    /// Frames below were not needed any more when this one was written.
+    /// Frames numbered below this were obsolete when this one was written.
     pub(super) live_from: u64,
-    /// Bytes of the whole frame, without what fills it up.
+    /// Size of the frame without padding.
     pub(super) len: usize,
 }
 
-/// The frame at the front of `bytes`, if one of this journal is there and verifies.
+/// Returns the header of the frame at the front of `bytes`, if it belongs to this journal and
+/// passes verification.
 pub(super) fn head(bytes: &[u8], salt: u64) -> Option<Head> {
-    // First, for a start after a crash asks this at every place of a journal that may be hundreds of MiB.
+    // Check the magic first: crash recovery calls this at every aligned position of a journal that
+    // may be hundreds of MiB.
     if bytes.get(4..7) != Some(&MAGIC) {
         return None;
     }
@@ -136,34 +138,34 @@ pub(super) fn head(bytes: &[u8], salt: u64) -> Option<Head> {
 }
 
 impl Head {
-    /// Whether it is of this release.
+    /// Returns whether this release supports the frame's version.
     pub(super) fn is_known(&self) -> bool {
         self.version == VERSION
     }
 }
 
-/// One thing that a frame says.
+/// One entry of a frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Item {
     Run(Run),
     Forget { key: PartitionKey },
 }
 
-/// Bytes of a segment.
+/// A contiguous range of a segment's bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Run {
     pub(super) key: PartitionKey,
-    /// Where the segment begins.
+    /// Base offset of the segment.
     pub(super) base: Offset,
-    /// Where the bytes belong in it.
+    /// Position of the bytes in the segment.
     pub(super) position: u64,
-    /// Where they end the log.
+    /// Log end offset after these bytes.
     pub(super) end: Offset,
-    /// In the frame.
+    /// Range of the bytes within the frame.
     pub(super) bytes: Range<usize>,
 }
 
-/// What a frame that verifies says; `None` if that is not what we write.
+/// Parses the items of a verified frame. Returns `None` if they are malformed.
 pub(super) fn items(frame: &[u8]) -> Option<Vec<Item>> {
     let mut items = Vec::new();
     let mut at = HEAD_BYTES;
@@ -192,10 +194,10 @@ pub(super) fn items(frame: &[u8]) -> Option<Vec<Item>> {
     Some(items)
 }
 
-/// What a block begins and ends with.
+/// The header stored at both the start and the end of a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct BlockHead {
-    /// Stands in each of its frames.
+    /// Repeated in each frame of the block.
     pub(super) salt: u64,
 }
 
@@ -206,7 +208,7 @@ impl BlockHead {
         bytes
     }
 
-    /// `Ok(None)` if none is there.
+    /// Returns `Ok(None)` if there is no valid header.
     pub(super) fn decode(bytes: &[u8]) -> Result<Option<BlockHead>, FrameError> {
         let Some(bytes) = bytes.get(..BLOCK_FRAME_BYTES) else {
             return Ok(None);

@@ -1,4 +1,4 @@
-//! After a crash: what the journals hold goes back to the segments.
+//! Replays the journals into their segments after a crash.
 
 use super::frame::{self, ALIGN_BYTES, BlockHead, HEAD_BYTES, Head, Item, Run};
 use crate::files::{self, LOG};
@@ -9,30 +9,31 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The name of journals that were read and are about to be removed.
+/// The journal directory is renamed to this after replay and before its removal.
 const DONE_DIR: &str = "journal.done";
 
-/// What the journals held when they were opened.
+/// Statistics of the journal replay at startup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct JournalReport {
-    /// Frames that were needed.
+    /// Number of frames replayed.
     pub frames: u64,
-    /// Bytes that were written to segments.
+    /// Bytes written to segments.
     pub bytes: u64,
-    /// Frames that were needed and cannot be read. Records that only they held are lost: below a mark their partitions
-    /// answer so, above one they end before them.
+    /// Number of needed frames that are unreadable. Records held only by them are lost: below a
+    /// sync mark, the partition reports data loss; above it, the log ends before them.
     pub frames_lost: u64,
 }
 
-/// A file with frames.
+/// A journal block file.
 type Block = (PathBuf, Arc<dyn DiskFile>);
 
 type Segments = HashMap<PathBuf, Option<Arc<dyn DiskFile>>>;
 
-/// Segments that are open at once.
+/// Maximum number of segments open at once.
 const SEGMENTS_OPEN_MAX: usize = 512;
 
-/// A frame, where it is, and what it takes back: small, for the frames of a whole journal are held.
+/// A frame's header, its location and the partitions that it invalidates. Holds no payload, because
+/// a whole journal's frames are kept in memory.
 struct Found {
     head: Head,
     block: usize,
@@ -40,7 +41,7 @@ struct Found {
     forgotten: Vec<PartitionKey>,
 }
 
-/// Reads all journals in `dir`, writes to segments and marks what they hold, and removes them.
+/// Replays all journals in `dir` into the segments and sync marks, then removes them.
 pub(super) fn replay(
     disk: &dyn Disk,
     dir: &Path,
@@ -63,7 +64,8 @@ pub(super) fn replay(
         replay.journal(blocks)?;
     }
     replay.finish(marks)?;
-    // At once and for all: a part of them would bring back what the other part says is to be forgotten.
+    // Remove all blocks atomically: replaying only some could restore data that the others
+    // invalidate.
     disk.rename(dir, done)
         .map_err(LogError::io("rename", dir))?;
     let root = Path::new("");
@@ -72,7 +74,7 @@ pub(super) fn replay(
     Ok(report)
 }
 
-/// Whether [`replay`] would miss frames. Changes nothing.
+/// Returns whether [`replay`] would miss frames. Read-only.
 pub(super) fn has_lost_frames(disk: &dyn Disk, dir: &Path) -> Result<bool, LogError> {
     for blocks in journals(disk, dir)?.values() {
         if needed_frames(blocks)?.1 > 0 {
@@ -82,11 +84,11 @@ pub(super) fn has_lost_frames(disk: &dyn Disk, dir: &Path) -> Result<bool, LogEr
     Ok(false)
 }
 
-/// The blocks of each journal in `dir`.
+/// Returns the blocks of each journal in `dir`.
 fn journals(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<String, Vec<Block>>, LogError> {
     let mut journals: BTreeMap<String, Vec<Block>> = BTreeMap::new();
     for name in list(disk, dir)? {
-        // `shard-<n>-<block>`; whatever else there is goes as well.
+        // Names are `shard-<n>-<block>`. Any other file is skipped, and removed with the directory.
         let Some((journal, _)) = name.rsplit_once('-') else {
             continue;
         };
@@ -102,7 +104,8 @@ fn journals(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<String, Vec<Block>>,
     Ok(journals)
 }
 
-/// The readable frames of a journal that are still needed, in order, and how many more are needed.
+/// Returns a journal's readable frames that are still needed, in order, and the number of needed
+/// frames that are unreadable.
 fn needed_frames(blocks: &[Block]) -> Result<(Vec<Found>, u64), LogError> {
     let mut found = Vec::new();
     if let Some(salt) = salt(blocks)? {
@@ -124,9 +127,9 @@ fn needed_frames(blocks: &[Block]) -> Result<(Vec<Found>, u64), LogError> {
 struct Replay<'a> {
     disk: &'a dyn Disk,
     report: &'a mut JournalReport,
-    /// Segments that were written to; `None` for one that is gone.
+    /// Segments written to; `None` for a deleted segment.
     segments: Segments,
-    /// Where the logs end by the journals.
+    /// Log end offsets according to the journals.
     ends: BTreeMap<PartitionKey, Offset>,
 }
 
@@ -141,7 +144,7 @@ impl Replay<'_> {
         }
         for frame in &found {
             self.report.frames += 1;
-            let (path, file) = blocks.get(frame.block).expect("it was found in a block");
+            let (path, file) = blocks.get(frame.block).expect("the frame was read from one of these blocks");
             let bytes = read(path, &**file, frame)?;
             for item in items(path, frame.position, &bytes)? {
                 let Item::Run(run) = item else { continue };
@@ -156,7 +159,7 @@ impl Replay<'_> {
 
     fn run(&mut self, run: &Run, frame: &[u8]) -> Result<(), LogError> {
         let bytes = frame.get(run.bytes.clone());
-        let bytes = bytes.expect("what a frame says lies in it");
+        let bytes = bytes.expect("an item lies within its frame");
         let path = files::at_offset(run.key, run.base, LOG);
         let segment = match self.segments.get(&path) {
             Some(segment) => segment,
@@ -164,7 +167,8 @@ impl Replay<'_> {
                 if self.segments.len() >= SEGMENTS_OPEN_MAX {
                     sync_all(&mut self.segments)?;
                 }
-                // The name of a segment was durable before anything of it came here: one that is gone was removed.
+                // A segment's directory entry is durable before any of its data is journaled, so a
+                // missing segment was deleted.
                 let opened = match self.disk.open(&path, false) {
                     Err(error) if error.kind() == io::ErrorKind::NotFound => None,
                     opened => Some(opened.map_err(LogError::io("open", &path))?),
@@ -190,7 +194,7 @@ impl Replay<'_> {
             let is_behind = match marks.get(key) {
                 MarkState::Valid { synced_end } => synced_end < end,
                 MarkState::Absent => true,
-                // All that is found counts as below the mark.
+                // Recovery treats the whole log as below the mark.
                 MarkState::Lost => false,
             };
             if is_behind {
@@ -205,7 +209,7 @@ impl Replay<'_> {
     }
 }
 
-/// Syncs the segments and lets them go.
+/// Syncs and closes the segments.
 fn sync_all(segments: &mut Segments) -> Result<(), LogError> {
     for (path, segment) in segments.drain() {
         if let Some(segment) = segment {
@@ -215,7 +219,8 @@ fn sync_all(segments: &mut Segments) -> Result<(), LogError> {
     Ok(())
 }
 
-/// The salt of a journal, from any head of any block. None was synced if there is none: then no frame was, either.
+/// Reads a journal's salt from any block header. If there is no valid header, none was synced, and
+/// so no frame was either.
 fn salt(blocks: &[Block]) -> Result<Option<u64>, LogError> {
     for (path, file) in blocks {
         let failed = || LogError::io("read", path);
@@ -235,7 +240,7 @@ fn salt(blocks: &[Block]) -> Result<Option<u64>, LogError> {
     Ok(None)
 }
 
-/// All frames of a block that verify, in order of their place.
+/// Returns all valid frames of a block, in order of position.
 fn frames(
     path: &Path,
     file: &dyn DiskFile,
@@ -251,12 +256,12 @@ fn frames(
     let mut at = HEAD_BYTES;
     while let Some(rest) = bytes.get(at..).filter(|rest| !rest.is_empty()) {
         let Some(head) = frame::head(rest, salt) else {
-            // Behind what is torn, damaged or old there may be a frame that counts: its number will tell.
+            // A needed frame may follow torn, damaged or old data. Its number decides later.
             at += ALIGN_BYTES;
             continue;
         };
         if !head.is_known() {
-            let detail = format!("byte {at}: version {} is of a newer release", head.version);
+            let detail = format!("byte {at}: version {} was written by a newer release", head.version);
             let path = path.to_owned();
             return Err(LogError::Damaged { path, detail });
         }
@@ -288,7 +293,7 @@ fn read(path: &Path, file: &dyn DiskFile, frame: &Found) -> Result<Vec<u8>, LogE
 fn items(path: &Path, position: u64, frame: &[u8]) -> Result<Vec<Item>, LogError> {
     frame::items(frame).ok_or_else(|| LogError::Damaged {
         path: path.to_owned(),
-        detail: format!("byte {position}: a frame that verifies says nothing known"),
+        detail: format!("byte {position}: a frame with a valid checksum has unknown contents"),
     })
 }
 

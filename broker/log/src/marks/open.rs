@@ -1,5 +1,5 @@
-//! Opening the mark files: read them all, keep the newest mark of each partition, bring it to its shard's file. And
-//! settling what could not be read, once all logs are open.
+//! Opens the mark files: reads them all, keeps each partition's newest mark and moves it to its
+//! shard's file. Also clears unreadable slots once all logs are open.
 
 use super::shard::{PAGE_PAIR_BYTES, PAIRS_PER_PAGE, Shard, slot_position};
 use super::slot::{Mark, SLOT_BYTES, Slot};
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 
-/// A mark and where it stands.
+/// A mark and the location of its slot.
 #[derive(Clone, Copy)]
 struct Found {
     mark: Mark,
@@ -21,7 +21,7 @@ struct Found {
     side: u8,
 }
 
-/// A file as read.
+/// The decoded contents of a mark file.
 struct ReadFile {
     path: PathBuf,
     file: Arc<dyn DiskFile>,
@@ -34,13 +34,13 @@ struct ReadFile {
 }
 
 impl MarkStore {
-    /// Reads every mark file there is, past the page cache, and moves marks to their shard's file if the number of
-    /// shards has changed. `shards` is at least 1.
+    /// Reads all mark files, bypassing the page cache, and moves marks to their shard's file if the
+    /// number of shards has changed. `shards` must be at least 1.
     pub fn open(disk: Arc<dyn Disk>, shards: usize) -> Result<MarkStore, LogError> {
         assert!(shards > 0, "there is at least one shard");
         let (mut in_use, mut retired) = (Vec::new(), Vec::new());
-        // The directory is made durable before the first topic is: topics without it have lost theirs. It is about to be made
-        // again, and a later start has to know as well.
+        // The directory is made durable before the first topic, so topics without it mean that it
+        // was lost. Persist that fact before recreating the directory, for later startups.
         let is_missing = exists(&*disk, LOST_FILE)?
             || (!exists(&*disk, MARKS_DIR)? && exists(&*disk, TOPICS_DIR)?);
         if is_missing {
@@ -64,10 +64,12 @@ impl MarkStore {
         Ok(store)
     }
 
-    /// Clears the slots that could not be read at open; from here on a partition without a mark is `Absent` again. To
-    /// be called once every partition has been opened and the ends of those with a lost mark have been written. Blocking.
+    /// Clears the slots that were unreadable at open. Afterwards a partition without a mark is
+    /// `Absent` again. Call this once all partitions are open and the lost marks have been
+    /// rewritten. Blocking.
     pub fn settle(&self) -> Result<(), LogError> {
-        // First the new marks of those that had lost theirs: a crash in between must find them or the loss.
+        // Sync the rewritten marks first: after a crash, either they or the evidence of the loss
+        // must exist.
         (0..self.shards.len()).try_for_each(|shard| self.sync(shard))?;
         let mut unreadable = self.lock_unreadable();
         for (shard, pair) in unreadable.pairs.drain(..) {
@@ -92,10 +94,10 @@ impl MarkStore {
 
 fn exists(disk: &dyn Disk, name: &str) -> Result<bool, LogError> {
     let path = Path::new(name);
-    disk.exists(path).map_err(LogError::io("look at", path))
+    disk.exists(path).map_err(LogError::io("stat", path))
 }
 
-/// Makes or removes the file that says that all marks are lost, durably.
+/// Durably creates or removes the marker file which records that all marks are lost.
 fn note_loss(disk: &dyn Disk, is_lost: bool) -> Result<(), LogError> {
     let (path, root) = (Path::new(LOST_FILE), Path::new(""));
     let noted = match is_lost {
@@ -106,7 +108,7 @@ fn note_loss(disk: &dyn Disk, is_lost: bool) -> Result<(), LogError> {
     disk.sync_dir(root).map_err(LogError::io("sync", root))
 }
 
-/// Makes the directory and the file of every shard, durably.
+/// Durably creates the directory and every shard's file.
 fn prepare(disk: &dyn Disk, shards: usize) -> io::Result<()> {
     let dir = Path::new(MARKS_DIR);
     create_dir_all_synced(disk, dir)?;
@@ -119,7 +121,7 @@ fn list(disk: &dyn Disk) -> Result<Vec<(String, bool)>, LogError> {
         .map_err(LogError::io("list", Path::new(MARKS_DIR)))
 }
 
-/// The number in `shard-<n>`, if that is just how we would write it.
+/// Parses the number of a canonical `shard-<n>` name.
 fn shard_number(name: &str) -> Option<usize> {
     let number = name.strip_prefix("shard-")?.parse().ok()?;
     (shard_path(number).file_name()? == name).then_some(number)
@@ -129,7 +131,8 @@ fn read(disk: &dyn Disk, path: PathBuf) -> Result<ReadFile, LogError> {
     let file = disk
         .open(&path, false)
         .map_err(LogError::io("open", &path))?;
-    // What is read below is taken for durable: a mark that a killed broker left in the page cache has to become so.
+    // The marks read below are treated as durable, so sync any that a killed broker left in the
+    // page cache.
     file.sync().map_err(LogError::io("sync", &path))?;
     let len = file.len().map_err(LogError::io("read", &path))?;
     let pages = len.div_ceil(PAGE_PAIR_BYTES);
@@ -142,7 +145,7 @@ fn read(disk: &dyn Disk, path: PathBuf) -> Result<ReadFile, LogError> {
         free: Vec::new(),
         unreadable: Vec::new(),
     };
-    // Bytes behind the end of a cut file count as zero.
+    // Bytes past the end of a truncated file read as zero.
     let mut page = vec![0; PAGE_PAIR_BYTES as usize];
     for number in 0..pages {
         page.fill(0);
@@ -161,7 +164,7 @@ fn read(disk: &dyn Disk, path: PathBuf) -> Result<ReadFile, LogError> {
 }
 
 impl ReadFile {
-    /// Sorts one pair in. `page` holds the file's bytes from `page_position` on.
+    /// Decodes and classifies one pair. `page` holds the file's bytes from `page_position` on.
     fn take_pair(&mut self, pair: u64, page_position: u64, page: &[u8]) -> Result<(), LogError> {
         let mut newest: Option<Found> = None;
         let mut is_unreadable = false;
@@ -181,7 +184,8 @@ impl ReadFile {
                 }
                 Slot::UnknownVersion(version) => {
                     let detail = format!(
-                        "the slot at byte {position} has version {version}, which a later release wrote"
+                        "the slot at byte {position} has version {version}, which was written \
+                         by a newer release"
                     );
                     return Err(LogError::Damaged {
                         path: self.path.clone(),
@@ -267,7 +271,7 @@ fn build(
     })
 }
 
-/// Writes the marks that stand in another file than their shard's, and syncs them.
+/// Copies the marks that are in the wrong file to their shard's file, and syncs them.
 fn move_home(
     store: &MarkStore,
     in_use: &[ReadFile],
@@ -283,7 +287,7 @@ fn move_home(
     (0..in_use.len()).try_for_each(|shard| store.sync(shard))
 }
 
-/// Clears what is superseded: only now that its newer form is durable.
+/// Clears superseded marks. This is safe only after their replacements are durable.
 fn drop_stale(
     store: &MarkStore,
     in_use: &[ReadFile],

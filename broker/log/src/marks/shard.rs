@@ -1,4 +1,5 @@
-//! One mark file while it is in use: which pair of slots is whose, and which slot of each pair may be overwritten.
+//! An open mark file: tracks which slot pair belongs to which partition, and which slot of each
+//! pair may be overwritten.
 
 use super::CommitMark;
 use super::slot::{Mark, SLOT_BYTES};
@@ -8,35 +9,38 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-/// The first slots of 64 pairs fill a page, their second slots the next one: losing a page loses no pair.
+/// The first slots of 64 pairs fill one page and their second slots the next, so losing a page
+/// never loses a whole pair.
 const PAGE_BYTES: u64 = 4096;
 pub(super) const PAIRS_PER_PAGE: u64 = PAGE_BYTES / SLOT_BYTES as u64;
 
-/// A file grows, and is measured, in pages of first slots with their page of second slots.
+/// Unit of file growth: a page of first slots plus its page of second slots.
 pub(super) const PAGE_PAIR_BYTES: u64 = 2 * PAGE_BYTES;
 
-/// Where a slot of a pair stands. `side` is 0 or 1.
+/// Returns the file position of a slot. `side` is 0 or 1.
 pub(super) fn slot_position(pair: u64, side: u8) -> u64 {
     let (page, place) = (pair / PAIRS_PER_PAGE, pair % PAIRS_PER_PAGE);
     page * PAGE_PAIR_BYTES + u64::from(side) * PAGE_BYTES + place * SLOT_BYTES as u64
 }
 
-/// A mark file. Invariant: of each pair in use, the slot named `durable_side` is on the medium and is not touched
-/// until the other one is too.
+/// A mark file. Invariant: for each pair in use, the slot `durable_side` is durable, and is not
+/// overwritten until the other slot is durable too.
 pub(super) struct Shard {
     pub(super) file: Arc<dyn DiskFile>,
     entries: BTreeMap<PartitionKey, Entry>,
-    /// Pairs whose slots are zero on the medium.
+    /// Pairs whose slots are durably zero.
     free: Vec<u64>,
-    /// Pairs there is room for.
+    /// Capacity of the file, in pairs.
     pairs: u64,
-    /// Writes so far; numbers `Entry::unsynced` and `cleared`.
+    /// Write counter; the source of the sequence numbers in `Entry::unsynced` and `cleared`.
     writes: u64,
-    /// Partitions with an unsynced mark; may name one twice or one that is gone.
+    /// Partitions with an unsynced mark. May contain duplicates and removed partitions.
     dirty: Vec<PartitionKey>,
-    /// Pairs cleared by the write of that number; free once that is synced.
+    /// Cleared pairs with the number of the clearing write. A pair is free once that write is
+    /// synced.
     cleared: Vec<(u64, u64)>,
-    /// Ends that there was no room for. Any later mark of the partition takes its place.
+    /// Synced end offsets not written because the disk was full. Any later mark of the partition
+    /// supersedes the entry.
     pub(super) put_off: BTreeMap<PartitionKey, Offset>,
 }
 
@@ -56,7 +60,7 @@ impl Entry {
 }
 
 impl Shard {
-    /// A file with room for `pairs`, all of them taken by something unknown.
+    /// Wraps a file with capacity for `pairs`. All pairs are unavailable until adopted.
     pub(super) fn new(file: Arc<dyn DiskFile>, pairs: u64) -> Shard {
         Shard {
             file,
@@ -70,7 +74,7 @@ impl Shard {
         }
     }
 
-    /// Takes over a mark that stands durable in the file.
+    /// Registers a mark that is already durable in the file.
     pub(super) fn adopt(&mut self, mark: &Mark, pair: u64, side: u8) {
         let entry = Entry {
             pair,
@@ -109,7 +113,7 @@ impl Shard {
         !self.dirty.is_empty() || !self.cleared.is_empty()
     }
 
-    /// Writes a mark over the slot of its pair that is not the durable one.
+    /// Writes a mark to the non-durable slot of its pair.
     pub(super) fn write(&mut self, mark: &Mark) -> io::Result<()> {
         let (pair, side) = match self.entries.get(&mark.key) {
             Some(entry) => (entry.pair, entry.writable_side()),
@@ -120,7 +124,8 @@ impl Shard {
             .write_at(&[&mark.encode()], slot_position(pair, side))
         {
             if !self.entries.contains_key(&mark.key) {
-                // Whatever stands there now, the next partition to take the pair writes over it first.
+                // Any partial write is harmless: the next partition to use the pair overwrites that
+                // slot first.
                 self.free.push(pair);
             }
             return Err(error);
@@ -154,7 +159,7 @@ impl Shard {
         Ok(())
     }
 
-    /// Clears a pair, which is free from the next sync on.
+    /// Clears a pair. It becomes free after the next sync.
     pub(super) fn clear(&mut self, pair: u64) -> io::Result<()> {
         for side in [0, 1] {
             self.file
@@ -165,12 +170,12 @@ impl Shard {
         Ok(())
     }
 
-    /// Number of the last write: what a sync that begins now will cover.
+    /// Returns the number of the last write, which a sync started now would cover.
     pub(super) fn writes(&self) -> u64 {
         self.writes
     }
 
-    /// A sync that began after write number `writes` has succeeded.
+    /// Records the success of a sync that covers all writes up to number `writes`.
     pub(super) fn synced(&mut self, writes: u64) {
         let entries = &mut self.entries;
         self.dirty.retain(|key| {
@@ -197,10 +202,11 @@ impl Shard {
         });
     }
 
-    /// Makes the file as long as its pairs need.
+    /// Extends the file to hold all its pairs.
     pub(super) fn set_len(&self) -> io::Result<()> {
         let len = self.pairs / PAIRS_PER_PAGE * PAGE_PAIR_BYTES;
-        // Space first, so that a full disk refuses a new partition and never the mark of one that is there.
+        // Preallocate, so that a full disk fails a new partition but never the mark of an existing
+        // one.
         self.file.allocate(len)?;
         self.file.truncate(len)
     }

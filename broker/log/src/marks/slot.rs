@@ -1,4 +1,4 @@
-//! One slot of a mark file: 64 bytes that decode to a mark, to nothing, or not at all (`docs/format/marks.md`).
+//! One 64-byte slot of a mark file: a mark, empty, or unreadable (`docs/format/marks.md`).
 
 use super::CommitMark;
 use crate::PartitionKey;
@@ -9,26 +9,27 @@ use uuid::Uuid;
 /// Bytes of a slot. Divides every sector size, so that no slot straddles two sectors.
 pub(super) const SLOT_BYTES: usize = 64;
 
-/// Format version that this code writes, the only one it reads.
+/// The only format version that this code writes and reads.
 const VERSION: u16 = 1;
 
-/// The synced end of one partition, as it stands in a slot.
+/// The synced end offset and high watermark of one partition, as stored in a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Mark {
     pub(super) key: PartitionKey,
     pub(super) synced_end: Offset,
     pub(super) committed: CommitMark,
-    /// Counts all marks written in a data directory, from 1: of two that name a partition the larger one holds.
+    /// Sequence number across all marks of a data directory, from 1. Of two marks for one
+    /// partition, the higher generation wins.
     pub(super) generation: u64,
 }
 
-/// What stands in a slot.
+/// The decoded contents of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Slot {
     /// Zero bytes: never written, or cleared.
     Empty,
     Mark(Mark),
-    /// A sound slot of a version that this code does not know.
+    /// An intact slot with an unknown version.
     UnknownVersion(u16),
     /// A torn write or damage.
     Unreadable,

@@ -31,8 +31,8 @@ fn valid(end: u64) -> MarkState {
     }
 }
 
-/// A disk with synced marks `end(number)` of partitions 0 to `count`; each has both slots filled, the other one with
-/// an end lower by one.
+/// A disk with the synced mark `end(number)` for each of `count` partitions. Both slots are filled;
+/// the older one holds an end lower by one.
 fn with_marks(count: u32, shards: usize, end: impl Fn(u32) -> u64) -> SimDisk {
     let disk = SimDisk::new(7);
     let store = open(&disk, shards);
@@ -62,19 +62,21 @@ fn a_shard_is_dirty_from_a_write_to_the_next_sync() {
     write(&store, 0, 5).unwrap();
     assert!(
         !store.is_dirty(shard),
-        "a mark that says nothing new is not written"
+        "an unchanged mark is not written"
     );
     store.remove(key(0)).unwrap();
     assert!(store.is_dirty(shard));
 }
 
-/// What a crash may leave of each partition: the ends synced last, or written since.
+/// The marks that may survive a crash for each partition: the last synced one, or any written
+/// since.
 #[derive(Clone, Default)]
 struct Model {
     synced: BTreeMap<u32, Option<u64>>,
-    /// Written since; `None` is a removal.
+    /// Marks written since the last sync. `None` is a removal.
     since: BTreeMap<u32, Vec<Option<u64>>>,
-    /// Synced before: what the older slot may hold while the newer one has been cleared by a removal.
+    /// Marks synced earlier, which the older slot may still hold after a removal has cleared the
+    /// newer one.
     older: BTreeMap<u32, Vec<u64>>,
 }
 
@@ -159,7 +161,7 @@ fn power_loss_at_any_moment_leaves_the_synced_mark_or_a_later_one() {
             let context = format!("after step {step}, seed {seed}");
             model.check(&disk.crash(Survival::Seeded(seed)), 2, &context);
         }
-        // A lowered mark is durable though the step was none of `sync`.
+        // A lowered mark is durable without a call to `sync`.
         if step % 9 == 3 && step % 6 == 3 {
             let store = open(&disk.crash(Survival::Nothing), 2);
             assert_eq!(
@@ -193,7 +195,7 @@ fn a_mark_written_during_a_sync_does_not_count_as_synced() {
         assert!(shard.is_dirty());
         shard.write(&mark(4, 4)).unwrap();
     }
-    // Whatever became of the slot written last, the durable one is still there.
+    // Whatever happened to the slot written last, the durable one is still there.
     for seed in 0..50 {
         let store = open(&disk.crash(Survival::Seeded(seed)), 1);
         assert!(
@@ -244,7 +246,7 @@ fn with_any_bit_flipped_every_partition_has_its_mark_or_the_one_before() {
     let bytes = disk.read(&path).unwrap();
     for place in 0..bytes.len() * 8 {
         let (byte, bit) = (place / 8, (place % 8) as u8);
-        // All of them in the release build.
+        // The release build tests every bit.
         let in_use = byte % 4096 < 6 * slot::SLOT_BYTES;
         if cfg!(debug_assertions) && (!in_use || byte as u8 % 8 != bit) {
             continue;
@@ -270,7 +272,7 @@ fn with_any_bit_flipped_every_partition_has_its_mark_or_the_one_before() {
 #[test]
 fn with_both_slots_bad_a_partition_counts_as_lost_until_settled() {
     let disk = with_marks(5, 1, |_| 100);
-    // Pairs are taken in order.
+    // Slot pairs are allocated in order.
     for side in [0, 1] {
         disk.corrupt(&shard_path(0), shard::slot_position(2, side) + 9, 0);
     }
@@ -284,9 +286,10 @@ fn with_both_slots_bad_a_partition_counts_as_lost_until_settled() {
         valid(100),
         MarkState::Lost,
     ];
-    assert_eq!(states(&store), lost, "nobody can tell whose the slots were");
+    assert_eq!(states(&store), lost, "the owner of the damaged slots is unknown");
 
-    // The engine opens what it has, marks it anew, and settles; a crash before that finds the loss or the mark.
+    // The engine opens its logs, rewrites their marks, and settles. A crash before that finds
+    // either the loss or the mark.
     disk.keep_images();
     write(&store, 2, 70).unwrap();
     store.settle().unwrap();
@@ -319,7 +322,7 @@ fn a_cut_file_loses_marks_as_lost_and_never_as_absent() {
     let len = disk.read(&path).unwrap().len() as u64;
     assert_eq!(len, 2 * shard::PAGE_PAIR_BYTES);
     for cut in (1..len).filter(|cut| cut % shard::PAGE_PAIR_BYTES != 0) {
-        // All of them in the release build.
+        // The release build tests every length.
         if cfg!(debug_assertions) && cut % 64 != 0 && cut % 61 != 0 {
             continue;
         }
@@ -446,7 +449,7 @@ fn after_a_failed_sync_nothing_is_written_any_more() {
             store.lower(key(0), Offset::ZERO),
             Err(LogError::Failed)
         ));
-        // The next start sees what the medium holds, not what the page cache does.
+        // The next start sees the medium's content, not the page cache's.
         let on_medium = open(&disk.crash(Survival::Nothing), 1).get(key(0));
         assert_eq!(open(&disk, 1).get(key(0)), on_medium, "seed {seed}");
         seen.push(on_medium);
@@ -467,7 +470,8 @@ fn a_full_disk_refuses_a_new_partition_and_keeps_marking_the_old_ones() {
     assert_eq!(store.get(key(64)), MarkState::Absent);
     (0..64).for_each(|number| write(&store, number, 2).unwrap());
     sync_all(&store);
-    // Once there is room it comes with whatever is written, unless it has been removed.
+    // Once there is space, a rejected mark is written with the next write, unless it has been
+    // removed.
     assert!(write(&store, 65, 1).is_err_and(|error| error.is_full()));
     store.remove(key(65)).unwrap();
     disk.set_capacity(1 << 20);

@@ -1,4 +1,5 @@
-//! The end of a recovery: what was found is made durable, read once more past the page cache, and becomes a log.
+//! The last phase of recovery: syncs the recovered data, verifies it again bypassing the page
+//! cache, and builds the log.
 
 use super::opening::Opened;
 use super::tail::Recovery;
@@ -80,7 +81,7 @@ impl Recovery<'_> {
         Ok(Some(log))
     }
 
-    /// Makes the recovered tail durable: what is reported as synced must be.
+    /// Syncs the recovered tail, because it will be reported as synced.
     fn sync(&self) -> Result<(), LogError> {
         let env = &self.opening.env;
         for segment in self
@@ -95,8 +96,9 @@ impl Recovery<'_> {
         files::sync_dirs(&*env.disk, &files::dirs_to_root(self.opening.key))
     }
 
-    /// Reads what lies above the mark once more, past the page cache: a failed write-back may have left there what the
-    /// medium never got. Cuts where they differ.
+    /// Re-reads the data above the mark, bypassing the page cache: a failed write-back may have
+    /// left cached data that never reached the device. On a mismatch, truncates the log there and
+    /// returns `false`.
     fn medium_agrees(&mut self, above: (usize, u64, Offset)) -> Result<bool, LogError> {
         let (first, mut position, mut offset) = above;
         let epochs = self.epochs.clone();
@@ -131,7 +133,7 @@ impl Recovery<'_> {
         Ok(true)
     }
 
-    /// The epochs as they are to be; written and synced if the file says otherwise.
+    /// Returns the final epoch history, and writes and syncs it if it differs from the file.
     fn settle_epochs(&mut self) -> Result<Epochs, LogError> {
         let (mut epochs, rebuilt) = match self.epochs.take() {
             Some(epochs) => (epochs, false),

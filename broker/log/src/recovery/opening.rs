@@ -1,4 +1,4 @@
-//! A log about to be opened: what its small files say, and the log that is made of it.
+//! Reads the small files of a log that is being opened, and builds the log from them.
 
 use crate::append_times::AppendTimes;
 use crate::close::ClosedState;
@@ -17,7 +17,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// A log about to be opened.
+/// The inputs for opening a log.
 pub(super) struct Opening {
     pub(super) env: Arc<LogEnv>,
     pub(super) key: PartitionKey,
@@ -27,11 +27,11 @@ pub(super) struct Opening {
     pub(super) mark: MarkState,
 }
 
-/// The parts of a log that differ by how it was opened.
+/// The parts of a log that depend on whether it was recovered or closed cleanly.
 pub(super) struct Opened {
     pub(super) segments: Vec<Arc<Segment>>,
     pub(super) starts: Starts,
-    /// What the `start` file holds.
+    /// The contents of the `start` file.
     pub(super) durable: Starts,
     pub(super) end: Offset,
     pub(super) damaged: Vec<Range<Offset>>,
@@ -42,7 +42,7 @@ pub(super) struct Opened {
     pub(super) unchanged: bool,
 }
 
-/// What the `start` file says.
+/// The result of reading the `start` file.
 pub(super) enum Start {
     Absent,
     At(Starts),
@@ -50,7 +50,7 @@ pub(super) enum Start {
 }
 
 impl Opening {
-    /// The log as its `state` file says, if that fits what is there; reads no segment.
+    /// Opens the log from its `state` file, if that matches the directory. Reads no segment.
     pub(super) fn closed(&self) -> Result<Option<Log>, LogError> {
         let Some(state) = self.closed_state()? else {
             return Ok(None);
@@ -74,14 +74,14 @@ impl Opening {
         let Some(producers) = producers else {
             return Ok(None);
         };
-        // Deleting records may have moved it since.
+        // A delete-records request may have moved the start since.
         let (starts, durable) = match self.start()? {
             Start::At(file) => (Starts::new(file.log.max(state.log_start), file.local), file),
             Start::Absent => {
                 let starts = Starts::new(state.log_start, state.log_start);
                 (starts, Starts::default())
             }
-            // The first segment is the first one that there was.
+            // Fall back to the first segment in the directory as the local start.
             Start::Damaged => {
                 let first = self.names.segments.first().copied();
                 let starts = Starts::new(state.log_start, first.unwrap_or_default());
@@ -102,14 +102,14 @@ impl Opening {
             epochs,
             producers,
             append_times,
-            // An empty log is closed without a sync: its directory may still be lost.
+            // An empty log is closed without a sync, so its directory may not be durable.
             unsynced_entry: (state.end == Offset::ZERO).then_some(active_base),
             unchanged: true,
         };
         Ok(Some(self.log(opened)))
     }
 
-    /// The `state` file, if it agrees with the mark and the names.
+    /// Returns the `state` file, if it matches the sync mark and the segment names.
     fn closed_state(&self) -> Result<Option<ClosedState>, LogError> {
         if !self.names.state {
             return Ok(None);
@@ -128,7 +128,8 @@ impl Opening {
         }))
     }
 
-    /// The epochs file; `None` if absent or damaged while there is anything that it should tell.
+    /// Reads the epochs file. Returns `None` if it is damaged, or absent although the log has a
+    /// sync mark.
     pub(super) fn epochs(&self) -> Result<Option<Epochs>, LogError> {
         if !self.names.epochs {
             return Ok((self.mark == MarkState::Absent).then(Epochs::default));

@@ -1,4 +1,4 @@
-//! Producer state from the newest sound snapshot and the batches behind it.
+//! Rebuilds the producer state from the newest intact snapshot and the batches after it.
 
 use crate::LogError;
 use crate::append_times::AppendTimes;
@@ -12,7 +12,7 @@ use crate::segment::Segment;
 use headwater_record::Offset;
 use std::sync::Arc;
 
-/// What a replay reads.
+/// The inputs for rebuilding the producer state.
 pub(crate) struct Replay<'a> {
     pub(crate) env: &'a LogEnv,
     pub(crate) key: PartitionKey,
@@ -23,7 +23,8 @@ pub(crate) struct Replay<'a> {
 }
 
 impl Replay<'_> {
-    /// The state at `end`, and the offset of the snapshot that it was built upon (0 if there was none).
+    /// Returns the state at `end`, and the offset of the snapshot it was built from (0 if there was
+    /// none).
     pub(crate) fn producers(
         &self,
         snapshots: &[Offset],

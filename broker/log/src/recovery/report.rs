@@ -1,37 +1,39 @@
-//! What opening a log found and did.
+//! The report of a log's recovery.
 
 use headwater_record::Offset;
 use std::ops::Range;
 
-/// What opening a log found and did.
+/// The problems found and the repairs made while opening a log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryReport {
-    /// Bytes of batches read to check them.
+    /// Bytes of batches read for verification.
     pub scanned_bytes: u64,
-    /// The log was cut above the mark.
+    /// Set if the log was truncated above the sync mark.
     pub cut: Option<Cut>,
     /// Ranges below the mark that cannot be read.
     pub damaged: Vec<Range<Offset>>,
-    /// The epochs file was damaged and made anew from the batches.
+    /// The epochs file was damaged and was rebuilt from the batches.
     pub epochs_rebuilt: bool,
-    /// Both mark slots were bad: the whole recovered log counts as below the mark.
+    /// Both mark slots were unreadable, so the whole recovered log is treated as below the mark.
     pub mark_lost: bool,
-    /// The log start was damaged: what delete-records hid may be visible again. The first offset on this disk counts as
-    /// the log start; if the tier holds more, see `Log::restore_start`.
+    /// The `start` file was damaged, so records removed by delete-records may be visible again. The
+    /// first local offset becomes the log start; if the tier holds older records, see
+    /// `Log::restore_start`.
     pub start_lost: bool,
-    /// There was no sound producer snapshot where one should be.
+    /// An expected producer snapshot was absent or damaged.
     pub producers_rebuilt: bool,
-    /// Sealed segments whose index was absent or damaged.
+    /// Number of sealed segments whose index was absent or damaged.
     pub indexes_rebuilt: usize,
 }
 
-/// Bytes at the end of a log that were no valid batches.
+/// Invalid bytes that recovery removed from the end of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cut {
-    /// Where the log ends now.
+    /// The new log end offset.
     pub offset: Offset,
-    /// Bytes cut.
+    /// Number of bytes removed.
     pub bytes: u64,
-    /// Those that were not zero: with none, this was space set aside, or a file that grew before its data came.
+    /// Number of removed bytes that were not zero. If 0, the tail was preallocated space, or the
+    /// file grew before its data was written.
     pub nonzero_bytes: u64,
 }

@@ -1,8 +1,8 @@
-//! Recovery after an unclean stop.
+//! Recovery after an unclean shutdown.
 //!
-//! What lies below the sync mark was on the medium: a batch there that does not verify is damage, stepped over and never
-//! cut. What lies above it may be torn: the first batch that does not verify ends the log. Segments before the one that
-//! holds the mark are believed until they are read.
+//! Data below the sync mark was durable: an invalid batch there is damage, which is skipped and
+//! never truncated. Data above the mark may be torn: the first invalid batch ends the log. Segments
+//! before the one that holds the mark are trusted until they are read.
 
 use super::opening::{Opening, Start};
 use super::replay::Replay;
@@ -33,7 +33,8 @@ pub(super) fn recover(opening: Opening) -> Result<(Log, RecoveryReport), LogErro
     };
     opening.remove_unfinished()?;
     loop {
-        // What the medium contradicts is cut there, and the rest is looked at again.
+        // If the device contradicts the page cache, the log is truncated there and recovery runs
+        // again.
         let recovered = Recovery::begin(&opening, &mut report)?.run()?;
         if let Some(log) = recovered {
             return Ok((log, report));
@@ -42,15 +43,15 @@ pub(super) fn recover(opening: Opening) -> Result<(Log, RecoveryReport), LogErro
 }
 
 impl Opening {
-    /// Removes what was never finished. A `state` file of an earlier stop stays until the next one writes over it: it
-    /// does not count after an unclean stop, and to remove ten thousand takes seconds.
+    /// Removes temporary files. A stale `state` file stays until the next shutdown overwrites it:
+    /// it is ignored after an unclean shutdown, and removing ten thousand takes seconds.
     fn remove_unfinished(&self) -> Result<(), LogError> {
         let mut temporary = self.names.temporary.iter();
         temporary.try_for_each(|name| files::remove(&*self.env.disk, &files::named(self.key, name)))
     }
 }
 
-/// A segment file as found.
+/// Base offset and length of a segment file on disk.
 pub(super) struct Found {
     base: Offset,
     len: u64,
@@ -60,33 +61,34 @@ pub(super) struct Recovery<'a> {
     pub(super) opening: &'a Opening,
     pub(super) report: &'a mut RecoveryReport,
     pub(super) found: Vec<Found>,
-    /// Everything below was durable. The largest offset while the mark is lost.
+    /// All records below this offset were durable. `Offset::MAX` if the mark is lost.
     pub(super) mark: Offset,
     pub(super) starts: Starts,
-    /// What the `start` file holds.
+    /// The contents of the `start` file.
     pub(super) durable: Starts,
-    /// `None`: to be made anew from the batches.
+    /// `None` if the history must be rebuilt from the batches.
     pub(super) epochs: Option<Epochs>,
     pub(super) rebuilt_epochs: Epochs,
     pub(super) append_times: AppendTimes,
     pub(super) segments: Vec<Arc<Segment>>,
     pub(super) producers: Producers,
     pub(super) damaged: Vec<Range<Offset>>,
-    /// Where the log ends as far as it was looked at.
+    /// The log end offset as scanned so far.
     pub(super) end: Offset,
-    /// Where what lies above the mark begins: number of the segment, position, offset.
+    /// Start of the data above the mark: segment index, position and offset.
     pub(super) above: Option<(usize, u64, Offset)>,
-    /// Whether anything but derived files was changed.
+    /// Whether any file other than derived ones was changed.
     pub(super) changed: bool,
 }
 
-/// Why the scan of a segment stopped.
+/// The reason why the scan of a segment stopped.
 enum Stop {
-    /// At its end, or at damage that reaches the next segment: go on there.
+    /// Reached the segment's end, or damage that extends to the next segment. Continue with that
+    /// one.
     Next,
-    /// Nothing valid follows; the segment ends here.
+    /// Nothing valid follows: the log ends in this segment.
     End,
-    /// Damage reaches the mark: what was there stays, and a new segment begins at the mark.
+    /// Damage extends to the mark. The damaged bytes stay, and a new segment starts at the mark.
     Hole,
 }
 
@@ -109,14 +111,14 @@ impl<'a> Recovery<'a> {
             let len = len.map_err(LogError::io("stat", &path))?;
             found.push(Found { base, len });
         }
-        let has_batches = found.iter().any(|found| found.len > 0);
+        let has_batches = found.iter().any(|file| file.len > 0);
         let epochs = match opening.epochs()? {
             None if !has_batches => Some(Epochs::default()),
             Some(epochs) if epochs.is_empty() && has_batches => None,
             epochs => epochs,
         };
         report.epochs_rebuilt |= epochs.is_none();
-        let first = found.first().map(|found| found.base);
+        let first = found.first().map(|file| file.base);
         let mut mark = match opening.mark {
             MarkState::Absent => Offset::ZERO,
             MarkState::Valid { synced_end } => synced_end,
@@ -125,19 +127,20 @@ impl<'a> Recovery<'a> {
         let mut durable = Starts::default();
         let starts = match opening.start()? {
             Start::At(starts) => {
-                // The file may be in place and not synced, and what lies below goes from now on.
+                // The file may have been renamed but not synced, and segments below the start are
+                // about to be deleted.
                 if first.is_some_and(|first| first < starts.local) {
                     let synced = opening.env.disk.sync_dir(&dir);
                     synced.map_err(LogError::io("sync", &dir))?;
                 }
-                // Records below were deleted, or are in the tier: offsets below are taken for ever, whatever the mark
-                // says.
+                // Lower records were deleted or tiered. Their offsets are never reused, regardless
+                // of the mark.
                 mark = mark.max(starts.local);
                 durable = starts;
                 starts
             }
-            // Without a moved start the log begins at 0, so a later first segment means that segments are missing;
-            // unless the mark has never been there.
+            // If the start never moved, the log starts at 0, so a later first segment means that
+            // segments are missing. That does not hold if the mark never reached that segment.
             Start::Absent if first.is_none_or(|first| mark >= first) => Starts::default(),
             Start::Absent | Start::Damaged => {
                 report.start_lost = true;
@@ -164,7 +167,8 @@ impl<'a> Recovery<'a> {
         })
     }
 
-    /// The log; `None` if the medium contradicted the page cache and the log was cut there.
+    /// Returns the log, or `None` if the device contradicted the page cache and the log was
+    /// truncated there.
     fn run(mut self) -> Result<Option<Log>, LogError> {
         let scan_from = self.scan_from();
         for at in 0..scan_from {
@@ -189,14 +193,14 @@ impl<'a> Recovery<'a> {
                 }
             }
         }
-        // After a crash in `Log::begin_anew` the segments are those of the old log.
+        // After a crash in `Log::begin_anew`, the segments still belong to the old log.
         if Offset::ZERO < self.starts.local
             && self.end <= self.starts.local
             && let Some(producers) = self.opening.producers(self.starts.local)?
         {
             self.producers = producers;
         }
-        // A lost mark says nothing, but what lies below the local start was there.
+        // Even if the mark is lost, the log is known to have reached the local start.
         let reached = match self.mark {
             Offset::MAX => self.starts.local,
             mark => mark,
@@ -213,31 +217,31 @@ impl<'a> Recovery<'a> {
         self.finish(is_new)
     }
 
-    /// The segment to scan from: the last one that begins at or below the mark, or the first while there is more to be
-    /// made anew than the end.
+    /// Returns the index of the first segment to scan: the last one that starts at or below the
+    /// mark, or 0 if the epochs or the mark must be rebuilt.
     fn scan_from(&self) -> usize {
         if self.epochs.is_none() || self.mark == Offset::MAX {
             return 0;
         }
-        let later = self.found.partition_point(|found| found.base <= self.mark);
+        let later = self.found.partition_point(|file| file.base <= self.mark);
         later.saturating_sub(1)
     }
 
     fn next_base(&self, at: usize) -> Option<Offset> {
-        self.found.get(at + 1).map(|found| found.base)
+        self.found.get(at + 1).map(|file| file.base)
     }
 
-    /// Takes a segment whose index says that it is as long as it was.
+    /// Accepts a segment without scanning it if its index matches its length. Otherwise scans it.
     fn trust(&mut self, at: usize) -> Result<(), LogError> {
         let (key, env) = (self.opening.key, &self.opening.env);
         let Some(&Found { base, len }) = self.found.get(at) else {
             return Ok(());
         };
-        // There is a next one: the segment to scan from comes later.
+        // A next segment exists, because the first segment to scan comes later.
         let next = self.next_base(at).unwrap_or(self.mark);
         let head = read_head(&*env.disk, key, base)?;
-        // One that leaves a gap may be of what stood here before a cut, brought back by a crash, and as long by chance:
-        // only the batches say what is missing.
+        // An index that leaves a gap may be a stale one from before a truncation, restored by a
+        // crash and matching the length by chance. Only the batches show what is missing.
         let ends_well = |end| planted::instead(Bug::TrustOldIndex, end == next, end <= next);
         let fits = head.filter(|head| head.segment_bytes == len && ends_well(head.end_offset));
         let Some(head) = fits else {
@@ -253,7 +257,8 @@ impl<'a> Recovery<'a> {
         Ok(())
     }
 
-    /// Notes what is missing before a segment that begins at `base`, below the mark.
+    /// Records as damage any offsets missing before a segment that starts at `base`, below the
+    /// mark.
     fn gap(&mut self, base: Offset) {
         if self.end < base {
             self.damage(self.end..base);
@@ -261,7 +266,7 @@ impl<'a> Recovery<'a> {
         self.end = base;
     }
 
-    /// Whether segment `at` goes on from what came before; if not, it and all behind it are removed.
+    /// Returns whether segment `at` continues the log. If not, removes it and all later segments.
     fn enter(&mut self, at: usize) -> Result<bool, LogError> {
         let Some(&Found { base, .. }) = self.found.get(at) else {
             return Ok(false);
@@ -276,7 +281,7 @@ impl<'a> Recovery<'a> {
 
     fn damage(&mut self, range: Range<Offset>) {
         if range.end == self.starts.local {
-            // The log has begun anew there: what came before says nothing of its epochs.
+            // The log was reset at this offset, so epochs from earlier batches do not apply.
             self.rebuilt_epochs = Epochs::default();
         }
         let range = range.start.max(self.starts.local)..range.end;
@@ -285,7 +290,7 @@ impl<'a> Recovery<'a> {
         }
     }
 
-    /// Walks a segment, batch by batch.
+    /// Scans a segment batch by batch.
     fn scan(&mut self, at: usize) -> Result<Stop, LogError> {
         let Some(&Found { base, len }) = self.found.get(at) else {
             return Ok(Stop::End);
@@ -335,7 +340,7 @@ impl<'a> Recovery<'a> {
                     let end = match next_base {
                         Some(next) if next <= self.mark => next,
                         _ if self.mark == Offset::MAX => {
-                            // Nothing says where the log ended: what does not verify is taken for a torn end.
+                            // The log's end is unknown, so invalid data is treated as a torn tail.
                             self.cut(&*file, base, position, len, offset)?;
                             break (Stop::End, position);
                         }
@@ -357,14 +362,15 @@ impl<'a> Recovery<'a> {
         Ok(stop)
     }
 
-    /// While the epochs file is made anew. Epochs never fall from one batch to the next.
+    /// Adds an epoch to the history, if that is being rebuilt. Epochs never decrease from one batch
+    /// to the next.
     fn note_epoch(&mut self, epoch: LeaderEpoch, offset: Offset) {
         if self.epochs.is_none() && self.rebuilt_epochs.last() < Some(epoch) {
             self.rebuilt_epochs.begin(epoch, offset);
         }
     }
 
-    /// Cuts a segment file, with a report.
+    /// Truncates a segment file and records that in the report.
     pub(super) fn cut(
         &mut self,
         file: &dyn DiskFile,
@@ -376,7 +382,7 @@ impl<'a> Recovery<'a> {
         let path = files::at_offset(self.opening.key, base, LOG);
         self.report_cut(file, &path, position..len, offset)?;
         file.truncate(position)
-            .map_err(LogError::io("cut", &path))?;
+            .map_err(LogError::io("truncate", &path))?;
         self.changed = true;
         Ok(())
     }
@@ -412,12 +418,13 @@ impl<'a> Recovery<'a> {
         Ok(())
     }
 
-    /// Removes the segments from `at` on: they lie above the mark and do not go on from what is valid.
+    /// Removes the segments from index `at` on. They are above the mark and do not continue the
+    /// valid log.
     pub(super) fn drop_from(&mut self, at: usize) -> Result<(), LogError> {
         let offset = self.end.max(self.mark);
         let env = &self.opening.env;
         let dropped: Vec<Found> = self.found.drain(at..).collect();
-        // The last first, so that a crash in between leaves no gap.
+        // Remove the last first, so that a crash leaves no gap.
         for found in dropped.iter().rev() {
             let segment = Segment::new(self.opening.key, found.base, found.base, 0, None);
             let file = segment.open(env)?;
@@ -430,7 +437,7 @@ impl<'a> Recovery<'a> {
         Ok(())
     }
 
-    /// The producer state where the scan begins.
+    /// Restores the producer state at the start of the scan.
     fn restore_producers(&mut self, scan_from: usize) -> Result<(), LogError> {
         let Some(&Found { base, .. }) = self.found.get(scan_from) else {
             return Ok(());
@@ -445,7 +452,8 @@ impl<'a> Recovery<'a> {
             append_times: &self.append_times,
         };
         let (producers, from) = replay.producers(&opening.names.producers, base)?;
-        // Trusted segments that had to be scanned were applied already; the replay has read them as well.
+        // Overwrite the state from earlier segments that had to be scanned: the replay has covered
+        // them too.
         self.producers = producers;
         self.report.producers_rebuilt = from != base;
         Ok(())

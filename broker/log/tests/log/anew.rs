@@ -1,4 +1,4 @@
-//! Logs of followers that were left behind, and begin anew where their leader does.
+//! Logs of followers that fell behind and are reset to their leader's start.
 
 use crate::common::{Bench, KEY, batch, config, offsets};
 use headwater_log::sim::{SimDisk, Survival};
@@ -8,7 +8,7 @@ use headwater_record::{LeaderEpoch, Offset};
 const LOG_START: Offset = Offset::new(40);
 const LOCAL_START: Offset = Offset::new(900);
 
-/// A log of several segments, of which the end is not synced.
+/// A log of several segments with an unsynced tail.
 fn left_behind(bench: &Bench) -> Log {
     let mut log = bench.open(config());
     for salt in 0..60 {
@@ -31,7 +31,7 @@ fn positions(log: &Log) -> [u64; 4] {
     positions.map(Offset::get)
 }
 
-/// The log goes on where it began anew, and is found so again.
+/// Asserts that the log continues from its reset point, also after reopening.
 fn goes_on(bench: &Bench, mut log: Log) {
     assert_eq!(positions(&log), [40, 900, 900, 900]);
     assert_eq!((log.last_epoch(), log.segment_count()), (None, 1));
@@ -55,7 +55,7 @@ fn a_log_that_begins_anew_has_nothing_of_what_it_had() {
     let mut log = left_behind(&bench);
     let job = log.sync_job().unwrap();
     log.begin_anew(LOG_START, LOCAL_START, &[]).unwrap();
-    // It was taken before.
+    // This sync job was taken before the reset.
     job.run().unwrap();
     log.synced(job.end);
     let synced_end = LOCAL_START;
@@ -67,7 +67,7 @@ fn a_log_that_begins_anew_has_nothing_of_what_it_had() {
 fn a_log_that_drops_all_records_resumes_at_its_end() {
     let bench = Bench::new();
     let mut log = left_behind(&bench);
-    // The second time its only segment is empty.
+    // The second time, its only segment is empty.
     for _ in 0..2 {
         log.drop_all(LOG_START, &[]).unwrap();
         assert_eq!(positions(&log), [40, 180, 180, 180]);
@@ -121,7 +121,7 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
                 assert_eq!(offsets(&log.view()).len() as u64, log.end().get());
                 old += 1;
             }
-            // Whoever follows asks again, and is told the same.
+            // The follower fetches again and is told to reset again.
             let bench = Bench::on(crashed);
             if !is_new {
                 drop(log);

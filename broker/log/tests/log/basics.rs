@@ -1,4 +1,4 @@
-//! What a log does on a disk that behaves.
+//! Basic log behaviour on a disk without faults.
 
 use crate::common::{Bench, KEY, batch, config, offsets};
 use headwater_log::sim::{Fault, SimOp, Survival};
@@ -67,7 +67,8 @@ fn a_state_file_that_the_mark_contradicts_is_not_believed() {
         "removed at the first change"
     );
     drop(log);
-    // The removal was not synced, and the second batch is lost to damage: the old file fits what is there.
+    // The removal was not synced and the second batch is lost to damage, so the old state file
+    // matches the segment.
     bench.disk.put(&path, &old);
     let first = bench.env.disk.open(&segment, false).unwrap();
     let half = BatchHeader::decode(&bench.disk.read(&segment).unwrap());
@@ -108,7 +109,7 @@ fn what_memory_holds_is_read_at_once_and_all_else_is_left_to_who_may_wait() {
     assert!(now(0).is_none(), "the index of a sealed segment is a file");
     assert!(now(300).is_none() && now(301).is_none(), "nothing is there");
     bench.disk.inject(Fault::once(SimOp::Read));
-    assert!(now(298).is_none(), "what fails is told by who may wait");
+    assert!(now(298).is_none(), "a failure is left to the blocking read");
     assert!(now(298).is_some());
 }
 

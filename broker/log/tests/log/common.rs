@@ -21,18 +21,18 @@ pub(crate) const NOW: Now = Now {
     wall_ms: 1_700_000_000_000,
 };
 
-/// Small blocks, so that they take turns.
+/// Small blocks, so that they rotate.
 pub(crate) const JOURNAL_LIMITS: JournalLimits = JournalLimits {
     block_bytes: 4096,
     files_max: 16,
 };
 
-/// Whether to take everything instead of a sample; for the release build.
+/// Whether to test every case instead of a sample. Meant for the release build.
 pub(crate) fn is_exhaustive() -> bool {
     std::env::var_os("HEADWATER_EXHAUSTIVE").is_some()
 }
 
-/// Small segments, so that everything rolls.
+/// Small segments, so that they roll often.
 pub(crate) fn config() -> LogConfig {
     LogConfig {
         segment_bytes: 4096,
@@ -71,7 +71,7 @@ fn fill(builder: &mut BatchBuilder, records: usize, salt: i64) {
 pub(crate) struct Bench {
     pub(crate) disk: SimDisk,
     pub(crate) env: LogEnv,
-    /// What the journal held when it was opened.
+    /// The journal's replay report from opening.
     pub(crate) replayed: JournalReport,
 }
 
@@ -98,7 +98,7 @@ impl Bench {
         }
     }
 
-    /// A new log whose epoch 5 has begun.
+    /// Opens a new log with epoch 5 started.
     pub(crate) fn open(&self, config: LogConfig) -> Log {
         let (mut log, _) = self.reopen(config, false);
         self.begin(&mut log, 5);
@@ -120,7 +120,8 @@ impl Bench {
         log.append(batch, epoch, NOW).unwrap()
     }
 
-    /// What the driver does: sync, report, mark; the mark is synced as well.
+    /// Does what the driver does: syncs, reports the sync, and writes the mark. Also syncs the
+    /// mark.
     pub(crate) fn sync(&self, log: &mut Log) {
         if let Some(job) = log.sync_job() {
             job.run().unwrap();
@@ -132,7 +133,7 @@ impl Bench {
     }
 }
 
-/// Every offset that can be read from the local start on; panics on an error.
+/// Returns every readable offset from the local start. Panics on an error.
 pub(crate) fn offsets(view: &LogView) -> Vec<u64> {
     let mut offsets = Vec::new();
     let mut from = view.local_start();
@@ -149,7 +150,7 @@ pub(crate) fn offsets(view: &LogView) -> Vec<u64> {
     offsets
 }
 
-/// A batch whose records hold these numbers, as value and as timestamp.
+/// A batch whose records hold these numbers, as both value and timestamp.
 pub(crate) fn batch_of_values(values: &[u64]) -> Batch {
     let mut builder = BatchBuilder::new(Compression::None);
     for value in values {
@@ -163,7 +164,7 @@ pub(crate) fn batch_of_values(values: &[u64]) -> Batch {
     builder.build().unwrap()
 }
 
-/// Offsets and numbers of the records in whole batches.
+/// The offsets and numbers of the records in complete batches.
 pub(crate) fn values(bytes: &bytes::Bytes) -> Vec<(u64, u64)> {
     let mut values = Vec::new();
     for batch in batches(bytes.clone()) {

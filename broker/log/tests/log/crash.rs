@@ -1,4 +1,5 @@
-//! A crash after every single call to the disk, in a history that does everything, and again in the recovery from it.
+//! Crashes after every disk call of a history that uses every operation, and again during each
+//! recovery.
 
 use crate::common::{Bench, KEY, NOW, batch_of_values, config, is_exhaustive, values};
 use headwater_log::sim::{SimDisk, Survival};
@@ -6,18 +7,19 @@ use headwater_log::{Log, Now};
 use headwater_record::{LeaderEpoch, Offset};
 use std::collections::BTreeSet;
 
-/// What must hold of the log after a crash at this moment.
+/// The guarantees that must hold after a crash at this moment.
 #[derive(Clone, Debug, Default)]
 struct Promise {
-    /// Everything below is there.
+    /// All records below this offset must be present.
     synced: u64,
-    /// Nothing above was ever appended.
+    /// No record was ever appended at or above this offset.
     end_max: u64,
     start_min: u64,
     start_max: u64,
     local_min: u64,
     local_max: u64,
-    /// Values that an offset may hold: more than one while a truncation is under way.
+    /// The values that each offset may hold. There can be several while a truncation is in
+    /// progress.
     values: Vec<BTreeSet<u64>>,
 }
 
@@ -25,7 +27,7 @@ struct History {
     bench: Bench,
     log: Option<Log>,
     promise: Promise,
-    /// The disk after each call, with what held from before that call to after it.
+    /// The disk after each call, with the guarantees that hold throughout that call.
     images: Vec<(SimDisk, Promise)>,
     now: Now,
     next_value: u64,
@@ -52,7 +54,7 @@ impl History {
         self.log.as_mut().unwrap()
     }
 
-    /// Images of what has just been done, under the promise that holds meanwhile.
+    /// Collects the images of the last operation, with the guarantees that held during it.
     fn keep(&mut self) {
         let images = self.bench.disk.take_images();
         let promised = images.into_iter().map(|disk| (disk, self.promise.clone()));
@@ -112,11 +114,11 @@ impl History {
         self.keep();
     }
 
-    /// Drops what is tiered: all that is sealed and lies below `to`. What is in the tier is there whatever happens here.
+    /// Drops the local copies of all sealed segments below `to`, as if they were tiered.
     fn drop_local(&mut self, to: u64) {
         let job = self.log().drop_local(Offset::new(to)).unwrap();
         self.promise.local_max = job.local_start.get();
-        // Nothing may have gone yet.
+        // Nothing may be reclaimed before the job has run.
         self.log().reclaim(usize::MAX).unwrap();
         self.keep();
         job.run().unwrap();
@@ -137,7 +139,7 @@ impl History {
         self.keep();
     }
 
-    /// Everything that a log can do, and a crash would like.
+    /// Runs every log operation, and returns all crash images.
     fn everything() -> Vec<(SimDisk, Promise)> {
         let mut history = History::begin();
         history.epoch(1);
@@ -210,7 +212,7 @@ fn check(disk: SimDisk, promise: &Promise, clean: bool, context: &str) -> Log {
     );
     assert_eq!(log.synced_end(), log.end());
     check_values(&log, promise, context);
-    // The log goes on, and is found again after it.
+    // The log accepts appends and can be synced again.
     let epoch = LeaderEpoch(100);
     log.begin_epoch(epoch).run().unwrap();
     log.epoch_begun(epoch);
@@ -267,7 +269,7 @@ fn power_loss_during_recovery_loses_nothing_more() {
     let images = History::everything();
     let (stride, seeds) = if is_exhaustive() { (3, 3) } else { (41, 1) };
     for (at, (disk, promise)) in images.iter().enumerate().step_by(stride) {
-        // A killed process leaves its writes to the page cache, still unsynced.
+        // A killed process leaves its unsynced writes in the page cache.
         let killed = [("killed".to_owned(), disk.snapshot())];
         let lost = survivals(seeds).map(|survival| (format!("{survival:?}"), disk.crash(survival)));
         for (survival, crashed) in killed.into_iter().chain(lost) {
@@ -280,7 +282,7 @@ fn power_loss_during_recovery_loses_nothing_more() {
             let last = again.len() - 1;
             for (call, disk) in again.into_iter().enumerate() {
                 let context = format!("image {at}, {survival}, recovery call {call}");
-                // What recovery reported as synced stays.
+                // Records that recovery reported as synced must survive.
                 let mut promise = promise.clone();
                 if call == last {
                     promise.synced = recovered_end;

@@ -1,7 +1,9 @@
-//! A bit flip and a cut at every byte of the last 64 KiB of every file: below the sync mark exactly the damaged range is
-//! lost, above it the log ends early and says so, and what is derived changes no answer.
+//! A bit flip and a truncation at every byte of the last 64 KiB of every file.
 //!
-//! `HEADWATER_EXHAUSTIVE=1` takes every byte; otherwise a sample.
+//! Below the sync mark, exactly the damaged range is lost. Above it, the log ends early and reports
+//! that. Damage to derived files changes no result.
+//!
+//! `HEADWATER_EXHAUSTIVE=1` tests every byte instead of a sample.
 
 use crate::common::{
     Bench, KEY, NOW, batch_of, batch_of_values, config, is_exhaustive, offsets, values,
@@ -17,13 +19,13 @@ use std::path::{Path, PathBuf};
 
 const TAIL_BYTES: u64 = 64 * 1024;
 
-/// When the damaged log is opened: after the last append.
+/// The time at which the damaged log is opened, after the last append.
 const AFTER: Now = Now {
     monotonic_ms: 1_000,
     wall_ms: NOW.wall_ms + 820 * 20_000,
 };
 
-/// One batch of the undamaged log.
+/// The location of one batch in the undamaged log.
 #[derive(Clone, Debug)]
 struct Placed {
     file: PathBuf,
@@ -35,10 +37,10 @@ struct Scene {
     disk: SimDisk,
     config: LogConfig,
     batches: Vec<Placed>,
-    /// By offset.
+    /// Indexed by offset.
     values: Vec<u64>,
     log_start: u64,
-    /// The synced mark.
+    /// The sync mark.
     mark: u64,
     end: u64,
 }
@@ -49,7 +51,7 @@ enum Damage {
     Cut(u64),
 }
 
-/// What can be read: values by offset, and lost ranges.
+/// The result of reading a log: values by offset, and lost ranges.
 #[derive(Debug, PartialEq, Eq)]
 struct Reading {
     values: Vec<(u64, u64)>,
@@ -57,8 +59,8 @@ struct Reading {
 }
 
 impl Scene {
-    /// Four segments, the last one larger than 64 KiB; three epochs, two producers, a log start within a batch.
-    /// `tail`: the last ten batches are written and not synced.
+    /// Builds four segments, the last larger than 64 KiB, with three epochs, two producers and a
+    /// log start inside a batch. With `tail`, the last ten batches are not synced.
     fn new(tail: bool, closed: bool) -> Scene {
         let bench = Bench::new();
         let mut settings = config();
@@ -134,12 +136,12 @@ impl Scene {
             .collect()
     }
 
-    /// Runs `check` for a flip and a cut at every byte of the file's tail, or at a sample.
+    /// Runs `check` for a flip and a truncation at every byte of the file's tail, or at a sample.
     fn damage_each(&self, file: &Path, len: u64, sample: u64, check: impl Fn(&SimDisk, Damage)) {
         let first = len.saturating_sub(TAIL_BYTES);
         let stride = match is_exhaustive() {
             true => 1,
-            // Odd, so that every bit has its turn.
+            // Odd, so that every bit position is covered.
             false => ((len - first) / sample) | 1,
         };
         for byte in (first..len).step_by(stride as usize) {
@@ -166,7 +168,7 @@ impl Scene {
         .unwrap()
     }
 
-    /// What is to be read when these ranges are lost and the log ends at `end`.
+    /// The expected read result when these ranges are lost and the log ends at `end`.
     fn expected(&self, lost: &[Range<u64>], end: u64) -> Reading {
         let offsets = self.log_start..end;
         let is_lost = |offset: &u64| lost.iter().any(|range| range.contains(offset));
@@ -186,7 +188,7 @@ impl Scene {
             .unwrap()
     }
 
-    /// Base offset of the segment behind `file`.
+    /// Base offset of the segment after `file`.
     fn next_base(&self, file: &Path) -> Option<u64> {
         let mut later = self.batches.iter().filter(|batch| batch.file > *file);
         later.next().map(|batch| batch.offsets.start)
@@ -213,7 +215,7 @@ fn placed(disk: &SimDisk) -> Vec<Placed> {
     batches
 }
 
-/// Reads everything, over what is lost.
+/// Reads the whole log, skipping lost ranges.
 fn read_all(log: &Log) -> Reading {
     let view = log.view();
     let mut reading = Reading {
@@ -232,7 +234,7 @@ fn read_all(log: &Log) -> Reading {
                 from = slice.next_offset;
             }
             Err(LogError::DataLoss { range }) => {
-                assert!(range.contains(&from), "asked for {from}, lost {range:?}");
+                assert!(range.contains(&from), "read from {from}, lost {range:?}");
                 reading.lost.push(range.start.get()..range.end.get());
                 from = range.end;
             }
@@ -344,7 +346,7 @@ fn a_batch_within_a_record_is_not_taken_for_one_of_ours() {
     let mut log = bench.open(config());
     let epoch = log.last_epoch().unwrap();
     bench.append(&mut log, &batch_of_values(&[1]));
-    // Just what would be looked for if the batch around it were damaged.
+    // Exactly what the scan would look for if the enclosing batch were damaged.
     let inner = batch_of_values(&[666]).stamped(Offset::new(2), epoch);
     let mut builder = BatchBuilder::new(Compression::None);
     for value in [b"2".as_slice(), inner.bytes(), b"4"] {
@@ -418,7 +420,7 @@ fn an_index_that_leads_astray_is_not_believed() {
     for (file, len) in scene.files(|path| path.ends_with(".index")) {
         let mut bytes = scene.disk.read(&file).unwrap();
         for entry in bytes[HEAD_BYTES..].chunks_mut(12) {
-            // One byte further than the batch, with a sound checksum.
+            // One byte past the batch's start, with a valid checksum.
             let position = u32::from_le_bytes(entry[4..8].try_into().unwrap()) + 1;
             entry[4..8].copy_from_slice(&position.to_le_bytes());
             let crc = crc32c::crc32c(&entry[..8]);
@@ -581,7 +583,7 @@ fn a_damaged_state_file_changes_no_answer() {
         scene.damage_each(&file, len, 40, |disk, damage| {
             let (log, report) = scene.open(disk, true);
             assert_eq!(read_all(&log), scene.expected(&[], scene.end), "{damage:?}");
-            assert!(report.scanned_bytes > 0, "the damaged file was believed");
+            assert!(report.scanned_bytes > 0, "the damaged file was trusted");
         });
     }
 }
@@ -640,7 +642,8 @@ fn an_index_of_other_batches_of_the_same_length_is_not_believed() {
         bench.sync(&mut log);
         bench.disk.clone()
     };
-    // What a crash brings back after a cut: the index that the segment had when it held another batch.
+    // A crash after a truncation can restore the index that the segment had when it held another
+    // batch.
     let (old, disk) = (written(&one), written(&two));
     for extension in ["index", "timeindex"] {
         let path = Log::dir(KEY).join(format!("{:020}.{extension}", 0));
@@ -649,7 +652,7 @@ fn an_index_of_other_batches_of_the_same_length_is_not_believed() {
     planted::plant(Some(Bug::TrustOldIndex));
     let (_, believed) = Bench::on(disk.snapshot()).reopen(small.clone(), false);
     planted::plant(None);
-    assert_ne!(believed.damaged, [], "the index tells of fewer records");
+    assert_ne!(believed.damaged, [], "the stale index lists fewer records");
     let bench = Bench::on(disk);
     let (log, report) = bench.reopen(small, false);
     assert_eq!(report.damaged, []);

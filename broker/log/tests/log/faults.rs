@@ -1,4 +1,4 @@
-//! Disks that fail and disks that are full.
+//! Failing and full disks.
 
 use crate::common::{Bench, KEY, NOW, batch, batch_of_values, config, offsets};
 use headwater_log::sim::{Fault, SimOp, Survival};
@@ -22,7 +22,7 @@ fn after_a_failed_write_nothing_is_appended_any_more() {
     let error = log.append(&batch(2, 1), EPOCH, NOW).unwrap_err();
     assert!(matches!(error, LogError::Failed), "{error}");
     assert_eq!(log.end(), Offset::new(3));
-    assert_eq!(offsets(&log.view()), [0, 1, 2], "reading goes on");
+    assert_eq!(offsets(&log.view()), [0, 1, 2], "reads still work");
 }
 
 #[test]
@@ -49,7 +49,7 @@ fn an_append_to_a_full_disk_leaves_nothing_behind_and_may_be_tried_again() {
             }
         }
     }
-    assert!(log.segment_count() > 3, "rolls were refused as well");
+    assert!(log.segment_count() > 3, "segment rolls also hit the full disk");
     bench.disk.set_capacity(u64::MAX);
     bench.append(&mut log, &batch(1, 1));
     bench.sync(&mut log);
@@ -142,7 +142,7 @@ fn whatever_call_fails_the_synced_records_are_there_afterwards() {
     }
 }
 
-/// Some of everything; stops at the first error, as the broker does.
+/// Runs a mix of all operations, and stops at the first error, as the broker does.
 fn run(bench: &Bench, log: &mut Log, synced: &mut u64, end_max: &mut u64) -> Result<(), LogError> {
     let mut epoch = EPOCH;
     for n in 0..80 {

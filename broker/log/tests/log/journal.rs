@@ -1,5 +1,5 @@
-//! Appends to several partitions made durable by the journal: a crash after every call to the disk loses nothing that
-//! was confirmed, and what a truncation cut never comes back.
+//! The journal makes appends to several partitions durable. A crash after any disk call loses no
+//! confirmed record, and truncated records never reappear.
 
 use crate::common::{Bench, JOURNAL_LIMITS, NOW, batch_of_values, config, is_exhaustive, values};
 use headwater_log::sim::{Fault, SimDisk, SimOp, Survival};
@@ -20,12 +20,13 @@ fn key(index: usize) -> PartitionKey {
     }
 }
 
-/// What must be found after a crash: for each partition the values, of which so many are confirmed.
+/// The state that recovery must find: each partition's values, and how many of them are confirmed.
 #[derive(Clone, Debug, Default)]
 struct Promise {
     values: Vec<Vec<u64>>,
     confirmed: Vec<usize>,
-    /// A truncation is under way: the log may end here, or where it ended before.
+    /// The partition and offset of a truncation in progress. The log may end there or at its
+    /// previous end.
     cut_to: Option<(usize, usize)>,
 }
 
@@ -83,7 +84,7 @@ impl History {
         }
     }
 
-    /// What a driver does with all that is unsynced.
+    /// Syncs all unsynced appends, as the broker's syncer does.
     fn round(&mut self) {
         let jobs: Vec<SyncJob> = self.logs.iter_mut().filter_map(Log::sync_job).collect();
         let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
@@ -106,7 +107,7 @@ impl History {
         self.checkpoint(false);
     }
 
-    /// One batch to each partition and a round, so many times.
+    /// Runs `count` rounds, each after appending one batch to every partition.
     fn rounds(&mut self, count: usize) {
         for _ in 0..count {
             (0..PARTITIONS).for_each(|index| self.append(index, 1));
@@ -139,7 +140,7 @@ impl History {
     }
 
     fn delete(&mut self, index: usize, start: u64) {
-        // Reading begins at the first segment that is left.
+        // Reads start at the first remaining segment.
         let job = self.logs[index].advance_start(Offset::new(start)).unwrap();
         job.run().unwrap();
         while self.logs[index].reclaim(1).unwrap() {}
@@ -164,11 +165,11 @@ fn history() -> History {
     let mut history = History::begin();
     for round in 0..30 {
         for index in 0..PARTITIONS {
-            // Every now and then one is idle, and one has more than a segment takes.
+            // Now and then one partition is idle, and once one gets more than a segment holds.
             if (round + index) % 4 != 0 {
                 let batches = match (round, index) {
                     (5, 1) => 40,
-                    // More than one frame takes.
+                    // More than one frame holds.
                     _ if round % 5 == 2 => 6,
                     _ => 1 + index,
                 };
@@ -191,7 +192,7 @@ fn history() -> History {
     history
 }
 
-/// What is read of each partition after this crash, offsets and values.
+/// Recovers from a crash, and returns the offsets and values of each partition.
 fn recover(disk: SimDisk, promise: &Promise, what: &str) -> Vec<Vec<(u64, u64)>> {
     let bench = Bench::on(disk);
     assert_eq!(bench.replayed.frames_lost, 0, "{what}");
@@ -257,7 +258,7 @@ fn nothing_confirmed_is_lost_and_nothing_cut_comes_back_wherever_it_crashes() {
             let crashed = disk.crash(survival);
             let first = recover(crashed.snapshot(), promise, &what);
             replayed += Bench::on(crashed.snapshot()).replayed.frames;
-            // And again in the middle of the replay: a second one does the same.
+            // Crash again during the replay. A second replay gives the same result.
             let second = crashed.snapshot();
             second.keep_images();
             let shared: Arc<dyn headwater_log::Disk> = Arc::new(second.clone());
@@ -288,7 +289,8 @@ fn a_frame_that_is_damaged_is_missed_and_costs_what_it_alone_held() {
     let mut history = History::begin();
     history.rounds(6);
     let path = Path::new("journal/shard-0-0");
-    // The first round went to the files, as their names were new. Of the frames, the second.
+    // The first round synced the segment files directly, because their names were new. Corrupt the
+    // second frame.
     let disk = history.bench.disk.crash(Survival::Nothing);
     let bytes = disk.read(path).unwrap();
     let frames: Vec<usize> = (64..bytes.len() - 64)
@@ -326,7 +328,7 @@ fn records_that_look_like_frames_of_a_journal_are_not_taken_for_any() {
     let disk = history.bench.disk.crash(Survival::Nothing);
     let path = Path::new("journal/shard-0-0");
     let mut bytes = disk.read(path).unwrap();
-    // A frame of another journal, behind a torn one, that says that nothing before it is needed.
+    // A frame of another journal, after a torn one, that marks all earlier frames as obsolete.
     let frame = bytes[64..128].to_vec();
     bytes[2048..2112].copy_from_slice(&frame);
     bytes[2048 + 16..2048 + 24].copy_from_slice(&u64::MAX.to_le_bytes());
@@ -400,7 +402,7 @@ fn a_block_is_not_used_again_before_its_checkpoint_is_done() {
     let job = history.logs[0].sync_job().unwrap();
     assert!(
         env.journal.write(0, &[&job]).unwrap(),
-        "there is room again"
+        "the block is free again"
     );
     let disk = history.bench.disk.crash(Survival::Nothing);
     let bench = Bench::on(disk);
@@ -416,7 +418,7 @@ fn a_checkpoint_syncs_the_marks_of_what_it_frees() {
         history.round();
     }
     history.checkpoint(true);
-    // The next frame says that those before it are not needed.
+    // The next frame marks the earlier ones as obsolete.
     history.append(1, 1);
     history.round();
     history.append(1, 1);
@@ -491,7 +493,7 @@ fn a_segment_that_begins_while_a_sync_runs_has_its_name_synced_before_the_journa
         if !journaled {
             job.run().unwrap();
         }
-        // It begins a segment, after the sync and before it is known.
+        // This append starts a segment after the sync has run, but before the log learns of that.
         bench.append(&mut log, &batch_of_values(&[confirmed]));
         log.synced(job.end);
         bench.env.marks.write(0, &[(job.key, job.end)]).unwrap();
@@ -509,7 +511,7 @@ fn what_a_checkpoint_freed_does_not_bring_back_what_is_cut_after_it() {
         history.append(0, 1);
         history.round();
     }
-    // No frame on the medium says yet that the frames before it are not needed.
+    // No frame on the disk marks the earlier frames as obsolete yet.
     history.checkpoint(true);
     history.truncate(0, 3);
     let disk = history.bench.disk.crash(Survival::Nothing);
@@ -524,7 +526,7 @@ fn no_more_segments_wait_for_a_checkpoint_than_may() {
         let opened = Log::open(&bench.env, key(index), config(), NOW, false);
         let (mut log, _) = opened.unwrap();
         bench.begin(&mut log, 5);
-        // Names come first.
+        // Sync the file names first.
         bench.append(&mut log, &batch_of_values(&[0]));
         bench.sync(&mut log);
         bench.append(&mut log, &batch_of_values(&[1]));
@@ -540,12 +542,12 @@ fn no_more_segments_wait_for_a_checkpoint_than_may() {
     };
     let (journal, _) = Journal::open(disk, &bench.env.marks, 1, limits, 9).unwrap();
     let journal = Arc::new(journal);
-    assert!(!journal.write(0, &jobs).unwrap(), "one more than may");
+    assert!(!journal.write(0, &jobs).unwrap(), "one segment above the limit");
     assert!(journal.write(0, &jobs[..1]).unwrap());
     assert!(journal.begin_checkpoint(0, false).is_none());
     assert!(journal.write(0, &jobs[..2]).unwrap());
     let checkpoint = journal.begin_checkpoint(0, false).unwrap();
-    // Those that are being synced do not wait any more.
+    // Segments that the checkpoint is syncing no longer count.
     assert!(journal.write(0, &jobs[2..]).unwrap());
     checkpoint.sync(0, 1).unwrap();
     checkpoint.finish(&bench.env.marks).unwrap();

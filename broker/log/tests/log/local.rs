@@ -1,4 +1,4 @@
-//! Where a log starts on this disk, and what stays there of what is in the tier.
+//! The local start offset, and the local retention of tiered records.
 
 use crate::common::{Bench, KEY, NOW, batch, batch_of_values, config, offsets, values};
 use headwater_log::sim::{Fault, SimOp, Survival};
@@ -15,7 +15,8 @@ fn later(ms: i64) -> Now {
     }
 }
 
-/// A log of one batch of three records a minute, each with its offset as value and timestamp.
+/// Builds a log with one batch of three records per minute. Each record has its offset as value and
+/// timestamp.
 fn filled(bench: &Bench, minutes: u64) -> Log {
     let mut log = bench.open(config());
     append(bench, &mut log, minutes);
@@ -197,8 +198,8 @@ fn a_view_held_over_a_drop_reads_what_is_there_and_says_what_is_not() {
     assert_eq!(values(&slice.bytes)[0].0, local_start.get());
     let found = view.find_time(0, Offset::MAX, 1 << 20);
     assert_eq!(not_local(found).1, local_start.get());
-    assert_eq!(log.damaged(), [], "what was dropped is no damage");
-    // Deleted as well: then it is out of range.
+    assert_eq!(log.damaged(), [], "dropped records are not damage");
+    // Records that are also deleted are out of range.
     log.advance_start(Offset::new(9)).unwrap().run().unwrap();
     let error = view.read(Offset::new(8), Offset::MAX, 100).unwrap_err();
     assert!(
@@ -243,7 +244,7 @@ fn a_lost_file_that_holds_the_local_start_is_damage_and_not_elsewhere() {
     assert!(matches!(error, LogError::DataLoss { .. }), "{error}");
     assert_eq!(log.damaged(), [local_start..end]);
     drop_local(&mut log, end);
-    assert_eq!(log.damaged(), [], "the tier has a sound copy");
+    assert_eq!(log.damaged(), [], "the tier has an intact copy");
 }
 
 #[test]
@@ -328,7 +329,7 @@ fn epochs_of_what_is_in_the_tier_are_remembered() {
     assert_eq!(end_of(&log, 5), Some((EPOCH, Offset::new(180))));
     log.advance_start(Offset::new(180)).unwrap().run().unwrap();
     bench.begin(&mut log, 10);
-    assert_eq!(end_of(&log, 5), None, "what was deleted is forgotten");
+    assert_eq!(end_of(&log, 5), None, "the epochs of deleted records are dropped");
     assert_eq!(end_of(&log, 6), Some((LeaderEpoch(6), Offset::new(360))));
 }
 
@@ -424,7 +425,7 @@ fn local_retention_takes_what_is_tiered_and_old_enough_or_more_than_is_to_stay()
         Some(ends[0]),
     );
     check(&log, NOW, end, keep(None, Some(u64::MAX)), None);
-    // What has gone does not go again.
+    // Segments that are already dropped are not planned again.
     drop_local(&mut log, ends[1]);
     check(&log, NOW, end, keep(None, rest), None);
     check(&log, NOW, ends[1], keep(Some(0), None), None);

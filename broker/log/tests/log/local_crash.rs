@@ -1,4 +1,4 @@
-//! Every stop between the steps of a drop: job, unlinking, and damage that comes on top.
+//! Crashes at every step of dropping local segments: the job, the unlinking, and additional damage.
 
 use crate::common::{Bench, KEY, NOW, batch_of_values, config, offsets};
 use headwater_log::sim::{SimDisk, Survival};
@@ -24,7 +24,7 @@ fn survivals() -> impl Iterator<Item = Survival> {
         .chain((0..20).map(Survival::Seeded))
 }
 
-/// The segments of a log, sealed and active, by base offset.
+/// Returns the base offsets of a log's sealed and active segments.
 fn bases(log: &Log) -> Vec<Offset> {
     let sealed = log.sealed(Offset::MAX);
     let mut bases: Vec<Offset> = sealed.iter().map(|segment| segment.base_offset).collect();
@@ -36,7 +36,8 @@ fn file(base: Offset, extension: &str) -> PathBuf {
     Log::dir(KEY).join(format!("{:020}.{extension}", base.get()))
 }
 
-/// Opens what a crash left; everything from the local start on is there, and nothing is called damage.
+/// Opens a crashed disk, and checks that all records from the local start on exist and no damage is
+/// reported.
 fn check(disk: SimDisk, context: &str) -> Log {
     let bench = Bench::on(disk);
     let (mut log, report) = bench.reopen(config(), false);
@@ -55,7 +56,7 @@ fn check(disk: SimDisk, context: &str) -> Log {
             Err(error) => panic!("{context}: offset {asked}: {error}"),
         }
     }
-    // The drop goes on from where it was.
+    // The drop can resume.
     log.drop_local(Offset::MAX).unwrap().run().unwrap();
     while log.reclaim(1).unwrap() {}
     assert_eq!(log.segment_count(), 1, "{context}");
@@ -100,7 +101,7 @@ fn a_start_that_a_killed_process_has_not_synced_is_synced_before_anything_below_
     bench.disk.keep_images();
     log.drop_local(to).unwrap().run().unwrap();
     for (at, image) in bench.disk.take_images().into_iter().enumerate() {
-        // The process is killed; the next one finds what the page cache has.
+        // The process is killed, and the next one sees the page cache's content.
         let bench = Bench::on(image);
         let (mut log, _) = bench.reopen(config(), false);
         while log.reclaim(1).unwrap() {}
@@ -119,7 +120,7 @@ fn whatever_is_left_of_dropped_segments_is_no_damage() {
     let bases = bases(&log);
     log.drop_local(bases[3]).unwrap().run().unwrap();
     drop(log);
-    // Of three segments with three files each, any may be gone: no unlinking is synced.
+    // Unlinks are not synced, so any of the three segments' nine files may be missing.
     for left in 0..1_u32 << 9 {
         let disk = bench.disk.snapshot();
         let env = Bench::on(disk.clone()).env;
@@ -142,7 +143,7 @@ fn damage_below_the_local_start_is_no_damage_and_above_it_is() {
     log.reclaim(1).unwrap();
     drop(log);
     let open = |disk: &SimDisk| {
-        // Without its index a segment is read, and what is wrong with it found.
+        // Without its index a segment is scanned, which detects the corruption.
         let env = Bench::on(disk.clone()).env;
         for base in &bases {
             let _absent = env.disk.remove_file(&file(*base, "index"));
@@ -163,12 +164,12 @@ fn damage_below_the_local_start_is_no_damage_and_above_it_is() {
     let disk = bench.disk.snapshot();
     disk.corrupt(&file(bases[3], "log"), 70, 2);
     assert_eq!(open(&disk), [bases[3]..bases[3].plus(3)]);
-    // The batch that holds the local start.
+    // Corrupt the batch that contains the local start.
     let disk = bench.disk.snapshot();
     let batch_bytes = batch_bytes(&disk, bases[2]);
     disk.corrupt(&file(bases[2], "log"), batch_bytes + 70, 2);
     assert_eq!(open(&disk), [within..bases[2].plus(6)]);
-    // All of its segment.
+    // Remove that whole segment.
     let disk = bench.disk.snapshot();
     Bench::on(disk.clone())
         .env
@@ -178,7 +179,7 @@ fn damage_below_the_local_start_is_no_damage_and_above_it_is() {
     assert_eq!(open(&disk), [within..bases[3]]);
 }
 
-/// Size of a segment's first batch.
+/// Returns the size of a segment's first batch.
 fn batch_bytes(disk: &SimDisk, base: Offset) -> u64 {
     let bytes = disk.read(&file(base, "log")).unwrap();
     let header = headwater_record::BatchHeader::decode(&bytes).unwrap();
@@ -200,7 +201,7 @@ fn a_log_whose_local_part_is_lost_ends_at_the_local_start_or_the_mark() {
     let (log, report) = lost.reopen(config(), false);
     assert_eq!(report.damaged, [last..Offset::new(600)]);
     assert_eq!((log.local_start(), log.end().get()), (last, 600));
-    // Without the mark the local start still says how far the log reached.
+    // Without the mark, the local start still shows how far the log reached.
     lost.env.marks.remove(KEY).unwrap();
     lost.env
         .disk
@@ -221,7 +222,7 @@ fn with_the_mark_lost_a_log_still_reaches_its_local_start() {
     drop(log);
     let mut files = bench.disk.files().into_iter();
     let (marks, bytes) = files.rfind(|(path, _)| path.starts_with("marks")).unwrap();
-    // Nothing at all is left here, or only what was dropped and not unlinked.
+    // Either no segment remains, or only one that was dropped and not yet unlinked.
     for left in [0, 1] {
         let disk = bench.disk.snapshot();
         let env = Bench::on(disk.clone()).env;

@@ -1,4 +1,4 @@
-//! Tests of the log as its users see it, on a simulated disk.
+//! Tests of the log's public API, on a simulated disk.
 
 mod anew;
 mod basics;

@@ -1,4 +1,5 @@
-//! Random histories against a plain vector: append, roll, sync, read, truncate, delete, retain, drop, stop, crash.
+//! Checks random histories against a plain vector: append, roll, sync, read, truncate, delete,
+//! retain, drop, stop and crash.
 
 use crate::common::{Bench, KEY, NOW, batch_of_values, config, is_exhaustive, values};
 use headwater_log::sim::Survival;
@@ -6,7 +7,7 @@ use headwater_log::{Log, LogConfig, LogError, LogView, Now};
 use headwater_record::{LeaderEpoch, Offset};
 use std::ops::Range;
 
-/// xorshift64*: the histories must not change with a library.
+/// xorshift64*, so that the histories do not change with a library version.
 pub(crate) struct Rng(u64);
 
 impl Rng {
@@ -26,13 +27,13 @@ impl Rng {
     }
 }
 
-/// What the log should hold.
+/// The expected content of the log.
 struct Model {
-    /// By offset; those below `start` count for nothing, those below `local` are in the tier.
+    /// Values by offset. Those below `start` are deleted, and those below `local` are in the tier.
     values: Vec<u64>,
     start: u64,
     local: u64,
-    /// What is sure to be there after a crash.
+    /// The local start that is guaranteed to survive a crash.
     durable_local: u64,
     synced: u64,
     epoch: u32,
@@ -41,7 +42,7 @@ struct Model {
 }
 
 impl Model {
-    /// A local start that was not durable may have gone back.
+    /// Adopts the log's local start, which may have moved back if it was not durable.
     fn adopt_local(&mut self, log: &Log) {
         let local = log.local_start().get();
         assert!(
@@ -161,7 +162,7 @@ impl History {
         for (offset, value) in read {
             assert_eq!(value, self.model.values[offset as usize], "offset {offset}");
         }
-        // Timestamps are the values, which grow.
+        // Timestamps equal the values, which increase.
         let asked = self.rng.below(0..self.model.next_value + 2);
         let live = self.model.values.iter().enumerate().skip(start as usize);
         let expected = live
@@ -181,7 +182,7 @@ impl History {
         let to = self.rng.below(start.max(end.saturating_sub(20))..end + 1);
         let log = self.log.as_mut().unwrap();
         if let Err(error) = log.truncate(Offset::new(to)) {
-            // The batch that holds the local start stays whole.
+            // The batch that contains the local start cannot be truncated.
             assert!(matches!(error, LogError::OutOfRange { .. }), "{error}");
             assert!(to - start < 5);
             return;
@@ -199,7 +200,7 @@ impl History {
     fn delete(&mut self) {
         let (start, end) = (self.model.start, self.model.values.len() as u64);
         let to = self.rng.below(start..end + 1);
-        // What was deleted was committed, so it was synced.
+        // Only committed records are deleted, so they are synced.
         self.sync();
         let job = self.log().advance_start(Offset::new(to)).unwrap();
         self.model.start = to;
@@ -216,7 +217,7 @@ impl History {
         }
     }
 
-    /// What is sealed and synced counts as tiered.
+    /// Drops local segments, treating all sealed and synced ones as tiered.
     fn drop_local(&mut self) {
         self.sync();
         let end = self.model.values.len() as u64;
@@ -238,7 +239,7 @@ impl History {
         }
     }
 
-    /// A view from before a drop still answers, or says that what is asked for is not local any more.
+    /// A view from before a drop still reads, or reports that the offset is no longer local.
     fn read_held(&mut self, view: &LogView) {
         for from in view.local_start().get()..view.end().get() {
             match view.read(Offset::new(from), Offset::MAX, 1) {
@@ -264,7 +265,7 @@ impl History {
         let (now, end) = (self.model.now, self.model.values.len() as u64);
         let log = self.log.as_mut().unwrap();
         log.set_config(config);
-        // What was dropped goes first, so that the bound at the end is about retention.
+        // Unlink dropped segments first, so that the final size check is about retention.
         log.drop_local(Offset::ZERO).unwrap().run().unwrap();
         while log.reclaim(1).unwrap() {}
         self.model.durable_local = self.model.local;
@@ -320,7 +321,7 @@ impl History {
         let disk = &self.bench.disk;
         let disk = match self.rng.below(0..4) {
             0 => disk.crash(Survival::Nothing),
-            // A killed process: what was not synced is still there, and still not synced.
+            // A killed process: unsynced data is still present, and still unsynced.
             1 => disk.snapshot(),
             _ => disk.crash(Survival::Seeded(seed)),
         };
@@ -382,7 +383,7 @@ impl History {
 
 #[expect(
     clippy::print_stderr,
-    reason = "a failed history is found again by its seed"
+    reason = "a failed history is reproduced from its seed"
 )]
 fn check_seed(seed: u64, steps: usize) {
     eprintln!("seed {seed}");

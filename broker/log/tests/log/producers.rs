@@ -1,4 +1,4 @@
-//! Retries, fences and forgetting: what the producer state says of a batch.
+//! Producer state: duplicates, fencing and expiry.
 
 use crate::common::{Bench, NOW, batch, batch_of, config};
 use headwater_log::limits::{PRODUCERS_KEPT, PRODUCERS_MAX};
@@ -17,7 +17,7 @@ fn identity(id: i64, epoch: i16, base_sequence: i32) -> ProducerIdentity {
     }
 }
 
-/// A batch of `records` whose bytes depend on all of these.
+/// Builds a batch of `records` records whose bytes depend on all arguments.
 fn of(id: i64, epoch: i16, base_sequence: i32, records: usize) -> Batch {
     let salt = i64::from(base_sequence) % 1_000;
     batch_of(identity(id, epoch, base_sequence), records, salt)
@@ -68,7 +68,7 @@ fn sequences_go_on_without_a_gap_and_wrap() {
     };
     assert_eq!(log.check_producer(&of(1, 0, 4, 1), NOW), gap);
     append(&mut log, &of(1, 0, 3, 1), NOW);
-    // A leader takes any sequence of a batch that is in the log already.
+    // `append` accepts any sequence, as for a batch that is already in the leader's log.
     log.append(&of(2, 0, i32::MAX - 1, 3), LeaderEpoch(5), NOW)
         .unwrap();
     append(&mut log, &of(2, 0, 1, 2), NOW);
@@ -128,7 +128,7 @@ fn only_a_producer_idle_for_fifteen_minutes_gives_way() {
     append(&mut log, &of(1, 0, 1, 1), now);
     log.close().unwrap();
     let (log, _) = bench.reopen(config(), true);
-    assert_eq!(check(&log, 0), unknown(true), "it is on the disk");
+    assert_eq!(check(&log, 0), unknown(true), "the expiry is persisted");
     assert_eq!(check(&log, 11), unknown(false));
 }
 
@@ -155,7 +155,7 @@ fn the_state_is_the_same_after_a_stop_a_crash_and_a_truncation() {
     let mut snapshots =
         files.filter(|path| path.extension().is_some_and(|kind| kind == "producers"));
     let later = |path: &PathBuf| path.file_stem().unwrap() > "00000000000000000150";
-    assert_eq!(snapshots.find(later), None, "it tells of what was cut");
+    assert_eq!(snapshots.find(later), None, "no snapshot covers truncated records");
     assert_eq!(checks(&log), kept);
     assert_eq!(checks(&bench.reopen(config(), false).0), kept);
 }
@@ -191,7 +191,7 @@ fn producers_whose_batches_are_gone_are_known_after_a_power_loss() {
     for survival in survivals.chain([Survival::Nothing]) {
         assert_eq!(after(survival), sent.len(), "{survival:?}");
     }
-    // Snapshots of later segments do not take its place before they are synced.
+    // Snapshots of later segments do not replace it before they are synced.
     for at in 0..400 {
         append(&mut log, &of(1, 0, 3 * at, 3), NOW);
     }

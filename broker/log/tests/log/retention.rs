@@ -1,4 +1,4 @@
-//! What goes from the front of a log, and when.
+//! Retention: which segments are deleted from the front of a log, and when.
 
 use crate::common::{Bench, NOW, batch, config, offsets};
 use headwater_log::{Log, LogError, Now};
@@ -14,7 +14,7 @@ fn later(ms: i64) -> Now {
     }
 }
 
-/// A log of one batch of three records a minute.
+/// Builds a log with one batch of three records per minute.
 fn filled(bench: &Bench, minutes: i64) -> Log {
     let mut log = bench.open(config());
     for minute in 0..minutes {
@@ -38,7 +38,7 @@ fn segments_go_when_their_last_record_is_old_enough() {
     config.retention_ms = Some(HOUR_MS as u64);
     log.set_config(config);
     assert_eq!(log.retention_plan(later(HOUR_MS), log.end()), None);
-    // At two hours everything of the first hour may go, as far as whole segments reach.
+    // After two hours, the whole segments of the first hour can be deleted.
     let start = log.retention_plan(later(2 * HOUR_MS), log.end()).unwrap();
     assert!(
         start <= Offset::new(180) && start > Offset::new(100),
@@ -134,7 +134,7 @@ fn nothing_is_unlinked_before_the_start_is_durable() {
     assert!(log.reclaim(1).unwrap());
     while log.reclaim(1).unwrap() {}
     assert!(log.segment_count() < segments);
-    // A reader with an older view is told, not crashed.
+    // A reader with an older view gets an error, not a panic.
     let error = view.read(Offset::ZERO, Offset::MAX, 100).unwrap_err();
     assert!(
         matches!(error, LogError::OutOfRange { start, .. } if start == Offset::new(500)),

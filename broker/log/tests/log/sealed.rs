@@ -1,10 +1,11 @@
-//! What the tier is told of sealed segments.
+//! The information about sealed segments that the log provides to the tier.
 
 use crate::common::{Bench, KEY, NOW, batch_of, config};
 use headwater_log::{Log, Now, producers_after};
 use headwater_record::{BatchHeader, LeaderEpoch, Offset, ProducerIdentity, batches};
 
-/// A log of one batch of three records of one of seven producers every 20 seconds; epoch 6 begins within a segment.
+/// Builds a log with one batch of three records every 20 seconds, from seven producers in rotation.
+/// Epoch 6 starts in the middle of a segment.
 fn filled(bench: &Bench, count: u64) -> Log {
     let mut log = bench.open(config());
     for n in 0..count {
@@ -53,7 +54,8 @@ fn sealed_segments_follow_each_other_up_to_the_limit() {
             bench.disk.read(&path).unwrap().len() as u64,
             segment.size_bytes
         );
-        // The mark at or behind the end: at most a minute later than the last record.
+        // The time marker at or after the segment's end is at most a minute later than its last
+        // record.
         let last_ms = NOW.wall_ms + (segment.end_offset.get() as i64 / 3 - 1) * 20_000;
         let latest_ms = segment.latest_append_ms.unwrap();
         assert!((last_ms..=last_ms + 60_000).contains(&latest_ms));
@@ -77,7 +79,7 @@ fn a_segment_that_was_dropped_is_not_offered_again() {
     assert_eq!(
         log.sealed(Offset::MAX),
         sealed[1..],
-        "the one that holds the local start is there"
+        "the segment that holds the local start is still listed"
     );
 }
 

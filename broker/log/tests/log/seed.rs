@@ -1,4 +1,4 @@
-//! Logs that begin with all their records in the tier.
+//! Seeded logs, which start with all their records in the tier.
 
 use crate::common::{Bench, KEY, NOW, batch, batch_of, config, offsets};
 use headwater_log::sim::{SimDisk, Survival};
@@ -34,7 +34,7 @@ fn seed() -> LogSeed {
     }
 }
 
-/// Opens a log seeded so, and goes on with it.
+/// Opens a log that was seeded with `seed()`, verifies it and appends to it.
 fn check(disk: SimDisk, context: &str) {
     let bench = Bench::on(disk);
     let (mut log, report) = bench.reopen(config(), true);
@@ -56,7 +56,7 @@ fn check(disk: SimDisk, context: &str) {
     let error = log.view().read(Offset::new(99), Offset::MAX, 1);
     assert!(matches!(error, Err(LogError::OutOfRange { .. })));
     let ProducerCheck::Duplicate(known) = log.check_producer(&retried(), NOW) else {
-        panic!("{context}: a retry is known");
+        panic!("{context}: a retry must be detected as a duplicate");
     };
     assert_eq!(known.base_offset, Offset::new(897));
     bench.begin(&mut log, 5);
@@ -65,7 +65,7 @@ fn check(disk: SimDisk, context: &str) {
     assert_eq!(
         appended.append_time_ms,
         NOW.wall_ms + 5_000,
-        "nothing is appended earlier than what is there"
+        "append times never decrease"
     );
     bench.sync(&mut log);
     log.close().unwrap();
@@ -104,7 +104,7 @@ fn a_crash_at_any_step_of_seeding_leaves_all_of_it_or_none() {
     for (at, image) in images.iter().enumerate() {
         for seed_of_crash in 0..20 {
             let crashed = image.crash(Survival::Seeded(seed_of_crash));
-            // Who opens it without looking finds an empty log or the seeded one.
+            // Opening the crashed image directly yields either an empty log or the seeded one.
             let (log, report) = Bench::on(crashed.snapshot()).reopen(config(), false);
             assert_eq!(report.damaged, [], "image {at}, seed {seed_of_crash}");
             assert!([0, 900].contains(&log.end().get()));

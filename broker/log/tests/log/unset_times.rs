@@ -1,10 +1,12 @@
-//! Time lookups in segments whose index files an older release wrote for batches with an unset maximum timestamp.
+//! Timestamp lookups in segments whose index files an older release wrote for batches with an unset
+//! maximum timestamp.
 
 use crate::common::{Bench, batch, config};
 use headwater_log::{Log, frame, unframe};
 use headwater_record::{Batch, Offset};
 
-/// Three records with the times `10 * salt` and the next two.
+/// Builds a batch with an unset maximum timestamp, whose three records have consecutive timestamps
+/// from `10 * salt`.
 fn unset(salt: i64) -> Batch {
     let mut bytes = batch(3, salt).bytes().to_vec();
     bytes[35..43].fill(0xff);
@@ -49,7 +51,8 @@ fn assert_times(log: &Log) {
 
 #[test]
 fn old_index_files_hide_no_record() {
-    // Without an append, with the old index in memory, and after that index was written again.
+    // Three cases: no append, appends with the old index in memory, and enough appends to rewrite
+    // that index.
     for appended in [0, 2, 60] {
         let bench = Bench::new();
         let mut log = bench.open(config());

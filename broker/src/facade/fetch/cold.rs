@@ -1,4 +1,4 @@
-//! Reading what the disk does not have any more, or has no longer whole.
+//! Reads from the tier records whose local copy is deleted or damaged.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -11,7 +11,7 @@ use crate::error::BrokerError;
 use crate::limits::{FETCH_STARVED_BYTES, TIER_READS_MAX};
 use crate::memory::AnswerMemory;
 
-/// What of an answer is not filled yet. One batch always fits.
+/// The remaining capacity of a response. One batch always fits.
 struct Left {
     bytes: usize,
     taken: AtomicUsize,
@@ -24,7 +24,7 @@ impl Left {
         taken < self.bytes || (taken == 0 && !self.may_be_empty)
     }
 
-    /// Whether so many bytes still have their place.
+    /// Reserves `bytes` if they fit, and returns whether they did.
     fn take(&self, bytes: usize) -> bool {
         let before = self.taken.fetch_add(bytes, Ordering::Relaxed);
         let fits = before + bytes <= self.bytes || (before == 0 && !self.may_be_empty);
@@ -43,15 +43,15 @@ impl Read {
         }
     }
 
-    /// Whether the disk did not have it any more.
+    /// Whether the requested records are no longer on the local disk.
     fn is_cold(&self) -> bool {
         matches!(self.error(), Some(LogError::NotLocal { .. }))
     }
 }
 
 impl Broker {
-    /// Reads from the tier what has to come from there: all partitions of the fetch at once, each within its part of what
-    /// is left of the whole.
+    /// Reads the partitions that need the tier concurrently, each within its share of the remaining
+    /// response size.
     pub(super) async fn read_cold(
         &self,
         reads: &mut [Read],
@@ -67,7 +67,8 @@ impl Broker {
         let left = bytes_max.saturating_sub(traffic.bytes);
         let left = self.memory.answers.exchange_for_cold(memory, left);
         let part = (left / cold.len()).max(FETCH_STARVED_BYTES);
-        // No more at once than have room with a full part each: what is read beyond that would be thrown away.
+        // Limit concurrency to the number of full shares that fit: anything read beyond that would
+        // be discarded.
         let at_once = (left / part).clamp(1, cold.len().min(TIER_READS_MAX));
         let left = Left {
             bytes: left,
@@ -82,7 +83,7 @@ impl Broker {
         *traffic = results.into_iter().fold(*traffic, Traffic::plus);
     }
 
-    /// Whether the disk's copy is damaged and the tier has another.
+    /// Whether the local copy is damaged and the tier also has the records.
     fn is_damaged_copy(&self, read: &Read) -> bool {
         let damaged = matches!(read.error(), Some(LogError::DataLoss { .. }));
         let at = read.entry.as_ref().filter(|_| damaged);
@@ -115,7 +116,8 @@ impl Broker {
                 traffic
             }
             Err(error) => {
-                // What is wrong with the disk counts: it is where the records should be.
+                // For a damaged local copy, keep the disk's error: the records should have been
+                // there.
                 if read.is_cold() {
                     read.fetched.result = Err(error);
                 }

@@ -1,4 +1,4 @@
-//! Reading partitions that several brokers lead.
+//! Fetches partitions that are led by different brokers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,12 +16,13 @@ use crate::net::Cutoff;
 use crate::partition::fetch::ReadTerms;
 use crate::partition::read::{PartitionRef, Position};
 
-/// Entries of one leader, with their places in the answer.
+/// The entries of one leader, with their indexes in the response.
 type Part = Vec<(usize, FetchEntry)>;
 
 impl Broker {
-    /// Reads from all leaders. If that is too little, it waits until one of them has enough or can add nothing, and reads
-    /// again. A leader of all partitions does the waiting itself.
+    /// Fetches from all leaders. If that yields too little, waits until one leader has enough or
+    /// can add nothing, then fetches again. If one broker leads all partitions, the wait happens
+    /// there.
     pub(super) async fn fetch_everywhere(
         &self,
         request: FetchRequest,
@@ -73,7 +74,7 @@ impl Broker {
             let failed = all().any(|fetched| fetched.result.is_err());
             let left = deadline.saturating_duration_since(Instant::now());
             let mut fill = Fill::new(request.bytes_min, request.bytes_max);
-            // The other leaders would respond at once.
+            // Leaders whose result can still grow. The others would respond immediately.
             let mut growing = Vec::new();
             for ((leader, part), read) in parts.iter().zip(&read) {
                 let mut part_fill = Fill::new(request.bytes_min, bytes_max);
@@ -97,7 +98,8 @@ impl Broker {
             }
             for (part, read) in parts.values_mut().zip(read) {
                 for ((_, entry), fetched) in part.iter_mut().zip(read) {
-                    // What was looked up once stays where it was found. What was read is read again, with what follows.
+                    // Pin a resolved position so that it is not looked up again. Partitions that
+                    // returned data are read again from the same position, with any new records.
                     if fetched.bytes() == 0 {
                         entry.position = Position::Offset(fetched.next_offset.to_i64());
                     }
@@ -141,12 +143,12 @@ impl Broker {
 }
 
 impl FetchRequest {
-    /// The same request, if this broker leads all of it.
+    /// Converts the request to local partitions. This broker must lead all of them.
     pub(super) fn here(self) -> FetchRequest<PartitionRef> {
         let here = |entry: FetchEntry| FetchEntry {
             partition: match entry.partition {
                 Route::Here(partition) => partition,
-                Route::At(_) => unreachable!("it was looked who leads it"),
+                Route::At(_) => unreachable!("the caller checked that all partitions are local"),
             },
             position: entry.position,
             leader_epoch: entry.leader_epoch,
@@ -165,7 +167,7 @@ impl FetchRequest {
 }
 
 impl FetchedPartition {
-    /// About what it takes in an answer.
+    /// Approximate size in a response.
     pub(super) fn bytes(&self) -> usize {
         match &self.result {
             Ok(Payload::Batches(batches)) => batches.len(),

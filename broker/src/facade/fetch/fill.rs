@@ -1,9 +1,10 @@
-//! The decision whether a fetch has enough data to return.
+//! Decides whether a fetch has enough data to return.
 
 use super::FetchedPartition;
 use crate::partition::read::Bounds;
 
-/// Sums the partitions of a fetch. As in Kafka, a partition with more data than the response takes counts as its limit.
+/// Sums the bytes of a fetch's partitions. As in Kafka, a partition with more data than fits in the
+/// response counts as its limit.
 pub(super) struct Fill {
     /// A response cannot grow beyond its own limit, so that caps the client's minimum.
     target_bytes: usize,

@@ -1,12 +1,12 @@
-//! Reading what is on the disk.
+//! Reads from the local disk.
 
 use super::{FetchedPartition, Read, Traffic};
 use crate::error::BrokerError;
 use crate::limits::READ_NOW_PARTITIONS_MAX;
 use crate::partition::tail::TailCache;
 
-/// Reads every partition once, within the bound of the whole; an answer holds at least one batch
-/// if there is any.
+/// Reads each partition once, within `bytes_max` in total. The response holds at least one batch if
+/// any is available.
 pub(super) fn read_all(mut reads: Vec<Read>, bytes_max: usize) -> (Vec<Read>, Traffic) {
     let mut total = Traffic::default();
     for read in &mut reads {
@@ -39,7 +39,7 @@ fn read_one(
             .read(*from, bytes_max)
             .map(|(slice, bounds)| {
                 if may_be_empty && slice.bytes.len() > bytes_max {
-                    // One batch that does not fit any more.
+                    // The batch does not fit in the remaining space.
                     let nothing = FetchedPartition::nothing(*from, Some(bounds));
                     return (nothing, Traffic::default());
                 }
@@ -49,8 +49,9 @@ fn read_one(
     )
 }
 
-/// The same at once, for readers at the end of the log: from memory alone, and only what takes no time worth a thread of
-/// its own. `None`, and nothing has changed, if that does not do.
+/// Non-blocking variant of `read_all` for readers at the end of the log. Reads only from memory,
+/// and only amounts too small to justify a blocking thread. Returns `None`, leaving `reads`
+/// unchanged, if that is not enough.
 pub(super) fn read_now(reads: &mut [Read], bytes_max: usize, tails: &TailCache) -> Option<Traffic> {
     let mut slices = Vec::with_capacity(reads.len());
     let (mut taken, mut places) = (0, 0);
@@ -67,7 +68,7 @@ pub(super) fn read_now(reads: &mut [Read], bytes_max: usize, tails: &TailCache) 
         let share = entry.bytes_max.min(bytes_max.saturating_sub(taken));
         let (slice, bounds) = entry.partition.read_now(*from, share, tails)?;
         taken += slice.bytes.len();
-        // More may be there than a moment ago, and not fit.
+        // More data may have arrived since the check, and may not fit.
         if !slice.bytes.is_empty() && taken > bytes_max {
             return None;
         }

@@ -1,9 +1,10 @@
-//! Opening batches for those who ask for plain records, within the memory of the answer.
+//! Decodes batches for clients that want plain records, within the response's memory budget.
 //!
-//! A batch that is well compressed takes far more memory opened than read. An answer therefore holds no more opened bytes
-//! than it has memory from the budget. Where not even its first batch fits, it asks for memory for the largest; if there is
-//! none, one answer at a time goes beyond the budget, by one batch. While a batch is being opened it takes about twice
-//! what it opens to and what its codec needs, so few are opened at once.
+//! A well-compressed batch takes far more memory decoded than stored, so a response holds no more
+//! decoded bytes than it has reserved. If not even its first batch fits, it requests memory for the
+//! largest possible batch. If that is unavailable, one response at a time may exceed the budget, by
+//! one batch. Decoding a batch takes about twice its decoded size plus the codec's own memory, so
+//! only a few are decoded concurrently.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -20,7 +21,7 @@ use crate::limits::{DECODED_BYTES_MAX, FETCH_STARVED_BYTES, OPENINGS_MAX, PLAIN_
 use crate::memory::AnswerMemory;
 use crate::net::Cutoff;
 
-/// Places to open batches for answers.
+/// Limits the number of responses that are decoded concurrently.
 pub(in crate::facade) struct Openings(Arc<Semaphore>);
 
 impl Default for Openings {
@@ -30,8 +31,8 @@ impl Default for Openings {
 }
 
 impl Broker {
-    /// Opens what was read, within the memory that is held for it. If not even one batch fits, memory for the largest is
-    /// asked for; an answer for which there is none in time is empty.
+    /// Decodes the fetched batches within the reserved memory. If not even one batch fits, requests
+    /// memory for the largest possible batch; if that times out, the response is empty.
     pub(super) async fn open(
         &self,
         reads: Vec<Read>,
@@ -53,13 +54,13 @@ impl Broker {
         (reads, memory)
     }
 
-    /// How many bytes that are; `None`, if not even one batch fits.
+    /// Returns the reads and their decoded size, which is `None` if not even one batch fits.
     async fn open_within(
         &self,
         mut reads: Vec<Read>,
         room: OpenRoom,
     ) -> (Vec<Read>, Option<usize>) {
-        // Fails only if it is closed, which it never is.
+        // Fails only if the semaphore is closed, which never happens.
         let place = self.shared.opening.0.clone().acquire_owned().await;
         blocking(move || {
             let _place = place;
@@ -69,7 +70,8 @@ impl Broker {
         .await
     }
 
-    /// Waits for memory as long as a fetch may, and not if the broker stops.
+    /// Reserves memory for the largest possible batch. Returns `false` after the maximum fetch
+    /// wait, or when the broker shuts down.
     async fn has_memory_for_largest(&self, memory: &mut AnswerMemory, reader: &Cutoff) -> bool {
         let raised = self.memory.answers.raise(memory, DECODED_BYTES_MAX, reader);
         let mut draining = self.draining();
@@ -81,7 +83,7 @@ impl Broker {
 }
 
 impl Read {
-    /// The next answer begins with it.
+    /// Omits this partition's data, so that the next fetch starts at the same offset.
     fn leave_out(&mut self) {
         if let (Some((_, from)), Ok(_)) = (&self.entry, &self.fetched.result) {
             self.fetched.next_offset = *from;
@@ -90,8 +92,8 @@ impl Read {
     }
 }
 
-/// Opens what was read, in the order of the partitions, and says how many bytes that are; `None`, if not even one batch
-/// fits.
+/// Decodes the fetched batches in partition order. Returns the decoded size, or `None` if not even
+/// one batch fits.
 fn open_all(reads: &mut [Read], mut room: OpenRoom) -> Option<usize> {
     let bytes_max = room.bytes;
     for read in reads {
@@ -119,21 +121,20 @@ fn open_all(reads: &mut [Read], mut room: OpenRoom) -> Option<usize> {
     Some(bytes_max - room.bytes)
 }
 
-/// What of an answer is not filled yet. One record always fits.
+/// The remaining capacity of a response. One record always fits.
 struct OpenRoom {
-    /// Of the memory.
+    /// Remaining memory for decompressed data.
     bytes: usize,
-    /// Of what the answer may carry: a batch is given in parts, if it opens to more.
+    /// Remaining response size. A batch that decodes to more is returned over several responses.
     answer_bytes: usize,
     records: usize,
     is_empty: bool,
 }
 
-/// What was opened.
 #[derive(Debug)]
 struct Opened {
     records: Vec<StoredRecord>,
-    /// Where to go on, if something was left out.
+    /// The offset to resume at, if records were omitted.
     next_offset: Option<Offset>,
 }
 
@@ -154,7 +155,8 @@ impl OpenRoom {
             && matches!(error, RecordError::DecodedTooLarge { .. })
     }
 
-    /// How much a batch may take. One that is not compressed takes nothing: it is there, within what reads may take.
+    /// Returns the decoded size limit for a batch. An uncompressed batch needs no extra memory: it
+    /// is already held within the read's reservation.
     fn bytes_for(&self, compression: Compression) -> usize {
         match compression {
             Compression::None => DECODED_BYTES_MAX,
@@ -162,7 +164,8 @@ impl OpenRoom {
         }
     }
 
-    /// Whether the record still has its place. Its headers count as it does.
+    /// Reserves space for the record if it fits, and returns whether it did. Each header counts as
+    /// one more record.
     fn take(&mut self, record: &Record) -> bool {
         let size = 1 + record.headers.len();
         let bytes = wire_bytes(record);
@@ -176,15 +179,15 @@ impl OpenRoom {
     }
 }
 
-/// A batch that cannot be opened.
+/// A batch that cannot be decoded.
 #[derive(Debug)]
 struct Unopened {
-    /// Its records, from the first that was asked for.
+    /// Offsets of its records, starting at the first requested one.
     range: Range<Offset>,
     error: RecordError,
 }
 
-/// About what a record takes in an answer.
+/// Approximate size of a record in a response.
 fn wire_bytes(record: &Record) -> usize {
     const FIELDS: usize = 32;
     let len = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
@@ -193,8 +196,8 @@ fn wire_bytes(record: &Record) -> usize {
     FIELDS + len(&record.key) + len(&record.value) + headers.sum::<usize>()
 }
 
-/// Opens batches from an offset until the room is filled. The first one that cannot be opened is an error, if nothing
-/// comes before it.
+/// Decodes batches starting at `from` until the budget is used up. An undecodable batch is an error
+/// only if no records precede it.
 fn open(batches: Bytes, from: Offset, room: &mut OpenRoom) -> Result<Opened, Unopened> {
     let mut records = Vec::new();
     let up_to = |records, offset| {
@@ -272,7 +275,7 @@ mod tests {
         }
     }
 
-    /// Batches that follow each other from offset 0.
+    /// Builds consecutive batches starting at offset 0.
     fn batches(compression: Compression, batches: &[&[Record]]) -> Bytes {
         let (mut bytes, mut at) = (Vec::new(), Offset::ZERO);
         for records in batches {
@@ -302,7 +305,7 @@ mod tests {
             shown(open(bytes.clone(), Offset::ZERO, &mut room)),
             (2, Some(2))
         );
-        // Nor does what another partition has.
+        // Another partition's batches do not fit either.
         assert_eq!(
             shown(open(bytes.clone(), Offset::new(3), &mut room)),
             (0, Some(3))
@@ -322,7 +325,7 @@ mod tests {
         assert!(!OpenRoom::new(DECODED_BYTES_MAX, usize::MAX).is_too_small(&error));
         let other = RecordError::TrailingRecords { extra: 1 };
         assert!(!room.is_too_small(&other));
-        // What is not compressed is there already.
+        // Uncompressed batches need no extra memory.
         let bytes = batches(Compression::None, &[zeros; 2]);
         assert_eq!(shown(open(bytes, Offset::ZERO, &mut room)), (2, None));
     }
@@ -338,7 +341,7 @@ mod tests {
         let mut room = OpenRoom::new(DECODED_BYTES_MAX, usize::MAX);
         let rest = open(bytes, Offset::new(max), &mut room);
         assert_eq!(shown(rest), (10, None));
-        // A single record is given whole.
+        // A single record is never split.
         let many = PLAIN_RECORDS_MAX + 1;
         let two: &[Record] = &[record(1, many), record(1, many)];
         let bytes = batches(Compression::Zstd, &[two]);
@@ -354,7 +357,7 @@ mod tests {
             shown(open(bytes.clone(), Offset::new(from), &mut room))
         };
         assert_eq!(open(0, 2 * ZEROS + ZEROS / 2), (2, Some(2)));
-        assert_eq!(open(2, 1), (1, Some(3)), "one record is given whole");
+        assert_eq!(open(2, 1), (1, Some(3)), "one record is always returned");
         assert_eq!(open(3, 5 * ZEROS), (2, None));
     }
 }

@@ -1,4 +1,4 @@
-//! Reads of the tier, across the border between disk and tier.
+//! Reads and timestamp lookups in the tier.
 
 use headwater_log::{PartitionKey, ReadSlice};
 use headwater_record::Offset;
@@ -18,7 +18,7 @@ impl Broker {
         image.partition(partition.handle.key)?.tier.map(head)
     }
 
-    /// Reads what is in the tier alone. At least one batch, if there is any.
+    /// Reads records that are only in the tier. Returns at least one batch if any is available.
     pub(super) async fn read_tier(
         &self,
         partition: &PartitionRef,
@@ -37,7 +37,8 @@ impl Broker {
         let mut known = None;
         let read = async {
             let _permit = tier.reads.acquire().await;
-            // Only now: what it names stays for the grace, which is longer than any read, but not than any wait.
+            // Load the head only after acquiring the permit. Its objects are kept for the grace
+            // period, which outlasts any read but not an unbounded wait.
             let head = self.head_of(partition).ok_or(not_there)?;
             known = Some(head);
             let limit = bounds.high_watermark.min(head.end);
@@ -65,8 +66,8 @@ impl Broker {
         head.is_some_and(|head| (head.start..head.end).contains(&offset))
     }
 
-    /// First record that is in the tier alone (at or behind the log start, below the local start) and not older than a
-    /// time.
+    /// Finds the first record with a timestamp of at least `timestamp_ms` among those only in the
+    /// tier (at or after the log start, before the local start).
     pub(in crate::facade) async fn find_time_in_tier(
         &self,
         partition: &PartitionRef,
@@ -99,7 +100,8 @@ impl Broker {
             source,
             TierError::DataLoss { .. } | TierError::Damaged { .. }
         );
-        // A leader that was deposed and does not know reads by a head of which the objects may have gone since.
+        // A deposed leader that does not know it yet may read with a stale head whose objects have
+        // since been deleted.
         let now_ms = self.clock.now().monotonic_ms;
         let confirmed = self.tier.as_ref().filter(|_| is_missing);
         let confirmed = confirmed.map(|tier| tier.fence.check_confirmed(now_ms));
@@ -131,13 +133,13 @@ impl Broker {
     }
 }
 
-/// Whoever reads is told in time that the store does not answer.
+/// Applies the tier read timeout, so that the reader gets an error if the store does not respond.
 async fn in_time<T>(
     key: PartitionKey,
     read: impl Future<Output = Result<T, TierError>>,
 ) -> Result<T, TierError> {
     let late = |_| {
-        let detail = format!("no answer within {} s", TIER_READ_TIMEOUT.as_secs());
+        let detail = format!("no response within {} s", TIER_READ_TIMEOUT.as_secs());
         let key = format!("{}/{}", key.topic, key.index);
         Err(StoreError::new(StoreErrorKind::Unavailable, "read", &key, detail).into())
     };

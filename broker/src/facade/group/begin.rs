@@ -1,4 +1,4 @@
-//! Where a member begins to read the partitions that it was given.
+//! Determines where a member starts reading its assigned partitions.
 
 use headwater_core::group::{Answer, Caller, CommittedOffset, GroupKey, Progress, Request};
 use headwater_core::ids::TopicId;
@@ -11,31 +11,30 @@ use crate::error::BrokerError;
 use crate::facade::{Broker, Route};
 use crate::partition::read::{Position, Resolved};
 
-/// What a member begins to read.
+/// The start positions of a member's newly assigned partitions.
 #[derive(Default)]
 pub struct Beginning {
-    /// Partitions that are read for the member, and where each begins.
+    /// Partitions that this broker reads for the member, with their start offsets.
     pub read: Vec<(Route, Result<Offset, BrokerError>)>,
-    /// Partitions that the member reads from their leaders itself.
+    /// Partitions that the member reads directly from their leaders.
     pub elsewhere: Vec<ReadElsewhere>,
 }
 
-/// A partition of a member that another broker leads.
+/// An assigned partition that another broker leads.
 pub struct ReadElsewhere {
-    /// The partition.
     pub key: PartitionKey,
-    /// The name of its topic.
     pub topic: String,
-    /// Where clients connect to the leader; empty if nobody leads, or that is not known.
+    /// The leader's client address; empty if there is no leader or the address is unknown.
     pub leader_address: String,
-    /// Where the member goes on: at an offset, or at a place that only the leader can look up.
+    /// The position to resume at: an offset, or a position that only the leader can resolve.
     pub place: Position,
 }
 
 impl Broker {
-    /// Where the group is in partitions that a member was given. Where it has not begun, it begins at `start`, and that is
-    /// committed: whoever takes over before the member commits would else begin elsewhere, and skip what lies between.
-    /// Partitions of topics that have gone are left out.
+    /// Returns the group's positions in the partitions assigned to a member. A partition without a
+    /// committed offset starts at `start`, and that offset is committed. Otherwise a member that
+    /// takes over before the first commit would start at another offset and skip the records in
+    /// between. Partitions of deleted topics are omitted.
     pub async fn begin(
         &self,
         principal: &Principal,
@@ -96,7 +95,8 @@ impl Broker {
                 by: Some(member.clone()),
                 offsets: chosen.into_iter().map(commit).collect(),
             };
-            // Refused for a partition that has been taken away since: the next assignment is on its way.
+            // The commit is rejected for a partition that has since been revoked; the next
+            // assignment is then already pending.
             self.ask_group(principal, group, commit).await?;
         }
         Ok(beginning)
@@ -108,7 +108,8 @@ impl Broker {
             && self.image().brokers().count() > 1
     }
 
-    /// A partition that is there, and that the member has to read elsewhere. Where there is one broker, nobody else can lead it.
+    /// Describes an existing partition that the member must read from another broker. Returns
+    /// `None` in a single-broker cluster, where no other broker can lead it.
     fn elsewhere(&self, key: PartitionKey, place: Position) -> Option<ReadElsewhere> {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic))?;
@@ -124,7 +125,7 @@ impl Broker {
         })
     }
 
-    /// The way to a partition that a principal may read.
+    /// Returns the route to a partition, if the principal may read it.
     pub fn way_by_key(&self, principal: &Principal, key: PartitionKey) -> Option<Route> {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic))?;

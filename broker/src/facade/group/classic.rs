@@ -1,7 +1,8 @@
-//! Groups of Kafka's clients, whose members divide partitions themselves.
+//! Groups that use Kafka's classic protocol, in which the members assign the partitions themselves.
 //!
-//! Why something is refused decides what such a client does next. [`Reason`](headwater_core::reason::Reason) tells it, or the
-//! variant of [`Refusal`] where one reason has several.
+//! The error code decides what such a client does next. It follows from the
+//! [`Reason`](headwater_core::reason::Reason), or from the [`Refusal`] variant where one reason
+//! covers several codes.
 
 use headwater_core::group::classic::{
     Answer as ClassicAnswer, Caller, Join, Joined, Leaver, Request as ClassicRequest, Sync, Synced,
@@ -15,18 +16,19 @@ use crate::auth::Principal;
 use crate::error::BrokerError;
 use crate::facade::Broker;
 
-/// What became of a join.
+/// The outcome of a join.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ClassicJoin {
-    /// The member has an id now, and joins again with it. Only who asks for it ([`Join::id_first`]) is told so.
+    /// The member was assigned an id and must rejoin with it. Returned only if it set
+    /// [`Join::id_first`].
     IdGiven(MemberId),
-    /// It is in the group.
     Joined(Box<Joined>),
 }
 
 impl Broker {
-    /// Lets a member join, once all others have done so too. That may take as long as the slowest member's rebalance
-    /// timeout; whoever does not wait any more drops the future, and nobody waits for the member then.
+    /// Joins a member to the group, and completes once all other members have joined too. That can
+    /// take as long as the slowest member's rebalance timeout. If the future is dropped, the group
+    /// stops waiting for this member.
     pub async fn join_classic(
         &self,
         principal: &Principal,
@@ -39,12 +41,12 @@ impl Broker {
         match self.wait_for_classic(principal, group, request).await? {
             ClassicAnswer::IdGiven(id) => Ok(ClassicJoin::IdGiven(id)),
             ClassicAnswer::Joined(joined) => Ok(ClassicJoin::Joined(joined)),
-            other => unreachable!("a join is answered with {other:?}"),
+            other => unreachable!("unexpected response to a join: {other:?}"),
         }
     }
 
-    /// Gives a member its assignment, once the leader has divided the partitions. The leader brings the assignments of all.
-    /// To give up, drop the future.
+    /// Returns a member's assignment once the group leader has sent the assignments of all members.
+    /// Drop the future to cancel.
     pub async fn sync_classic(
         &self,
         principal: &Principal,
@@ -54,11 +56,11 @@ impl Broker {
         let request = ClassicRequest::Sync(Box::new(sync));
         match self.wait_for_classic(principal, group, request).await? {
             ClassicAnswer::Synced(synced) => Ok(synced),
-            other => unreachable!("a sync is answered with {other:?}"),
+            other => unreachable!("unexpected response to a sync: {other:?}"),
         }
     }
 
-    /// Takes a member's sign of life. It is refused when the member has to join again.
+    /// Processes a member's heartbeat. It is rejected if the member must rejoin.
     pub async fn heartbeat_classic(
         &self,
         principal: &Principal,
@@ -69,7 +71,7 @@ impl Broker {
         self.ask_classic(principal, group, request).await.map(drop)
     }
 
-    /// Lets members leave: one result for each, in their order.
+    /// Removes members from the group. Returns a result for each, in order.
     pub async fn leave_classic(
         &self,
         principal: &Principal,
@@ -79,11 +81,11 @@ impl Broker {
         let request = ClassicRequest::Leave(leavers);
         match self.ask_classic(principal, group, request).await? {
             ClassicAnswer::Left(left) => Ok(left),
-            other => unreachable!("who leaves is answered with {other:?}"),
+            other => unreachable!("unexpected response to a leave: {other:?}"),
         }
     }
 
-    /// Commits offsets of a member: one result for each, in their order.
+    /// Commits a member's offsets. Returns a result for each, in order.
     pub async fn commit_classic(
         &self,
         principal: &Principal,
@@ -94,11 +96,12 @@ impl Broker {
         let request = ClassicRequest::Commit { by, offsets };
         match self.ask_classic(principal, group, request).await? {
             ClassicAnswer::Committed(results) => Ok(results),
-            other => unreachable!("a commit is answered with {other:?}"),
+            other => unreachable!("unexpected response to a commit: {other:?}"),
         }
     }
 
-    /// Asks something that others may have to answer for. A broker that is about to stop does not wait for them.
+    /// Sends a request whose response may wait for other members. Stops waiting when the broker
+    /// shuts down.
     async fn wait_for_classic(
         &self,
         principal: &Principal,
@@ -122,12 +125,12 @@ impl Broker {
         let request = Request::Classic(request);
         match self.ask_group(principal, group, request).await? {
             Answer::Classic(answer) => Ok(answer),
-            other => unreachable!("a classic member is answered with {other:?}"),
+            other => unreachable!("unexpected response to a classic request: {other:?}"),
         }
     }
 }
 
-/// An id that nobody has had. Some clients recognise the leader by what it begins with.
+/// Generates a unique member id. Some clients recognise the group leader by the id's prefix.
 fn new_member_id(join: &Join) -> MemberId {
     let name = match &join.instance {
         Some(instance) => instance.as_str(),
@@ -135,5 +138,5 @@ fn new_member_id(join: &Join) -> MemberId {
     };
     let suffix = format!("-{}", Uuid::new_v4());
     let name = &name[..name.floor_char_boundary(MEMBER_ID_BYTES_MAX - suffix.len())];
-    MemberId::new(&format!("{name}{suffix}")).expect("it is neither empty nor too long")
+    MemberId::new(&format!("{name}{suffix}")).expect("the member id is neither empty nor too long")
 }

@@ -1,4 +1,4 @@
-//! Groups and their committed offsets, one question at a time.
+//! Describes and deletes groups, and reads, sets and deletes their committed offsets.
 
 use headwater_core::group::{
     Answer, CommittedOffset, GroupDescription, GroupKey, Progress, Refusal, Request,
@@ -11,14 +11,14 @@ use crate::error::BrokerError;
 use crate::facade::Broker;
 
 impl Broker {
-    /// Whether a partition is of a topic that the principal may not see.
+    /// Whether the partition's topic is hidden from the principal.
     pub(super) fn hides(&self, principal: &Principal, key: PartitionKey) -> bool {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic));
         topic.is_some_and(|topic| !self.may_describe(principal, Resource::Topic(&topic.name)))
     }
 
-    /// Everything that its coordinator knows of a group.
+    /// Returns the coordinator's description of a group.
     pub async fn describe_group(
         &self,
         principal: &Principal,
@@ -31,11 +31,11 @@ impl Broker {
                     .retain(|(key, _)| !self.hides(principal, *key));
                 Ok(*group)
             }
-            other => unreachable!("a description is answered with {other:?}"),
+            other => unreachable!("unexpected response to a describe request: {other:?}"),
         }
     }
 
-    /// Deletes a group without members, with its offsets.
+    /// Deletes an empty group and its offsets.
     pub async fn delete_group(
         &self,
         principal: &Principal,
@@ -45,8 +45,8 @@ impl Broker {
         deleted.await.map(drop)
     }
 
-    /// Where a group is: in each of `partitions`, in their order, or in all that have an offset. A group that is not there is
-    /// nowhere.
+    /// Returns the group's progress in each of `partitions`, in order, or in all partitions that
+    /// have an offset. An unknown group has no offsets.
     pub async fn group_offsets(
         &self,
         principal: &Principal,
@@ -59,11 +59,12 @@ impl Broker {
                 offsets.retain(|(key, _)| !self.hides(principal, *key));
                 Ok(offsets)
             }
-            other => unreachable!("offsets are answered with {other:?}"),
+            other => unreachable!("unexpected response to an offset fetch: {other:?}"),
         }
     }
 
-    /// Sets offsets of a group without members, which is made if it is not there: one result for each, in their order.
+    /// Sets the offsets of an empty group, creating the group if necessary. Returns a result for
+    /// each, in order.
     pub async fn set_group_offsets(
         &self,
         principal: &Principal,
@@ -73,11 +74,12 @@ impl Broker {
         let request = Request::Commit { by: None, offsets };
         match self.ask_group(principal, group, request).await? {
             Answer::Partitions(results) => Ok(results),
-            other => unreachable!("a commit is answered with {other:?}"),
+            other => unreachable!("unexpected response to a commit: {other:?}"),
         }
     }
 
-    /// Forgets offsets in topics to which no member subscribes: one result for each, in their order.
+    /// Deletes offsets in topics to which no member subscribes. Returns a result for each, in
+    /// order.
     pub async fn delete_group_offsets(
         &self,
         principal: &Principal,
@@ -87,7 +89,7 @@ impl Broker {
         let request = Request::DeleteOffsets(partitions);
         match self.ask_group(principal, group, request).await? {
             Answer::Partitions(results) => Ok(results),
-            other => unreachable!("a deletion is answered with {other:?}"),
+            other => unreachable!("unexpected response to an offset deletion: {other:?}"),
         }
     }
 }

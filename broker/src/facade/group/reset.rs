@@ -1,4 +1,4 @@
-//! Moving a group's offsets.
+//! Resets a group's offsets.
 
 use headwater_core::group::{CommittedOffset, GroupKey, Refusal};
 use headwater_core::ids::TopicId;
@@ -11,28 +11,27 @@ use crate::error::BrokerError;
 use crate::facade::{Broker, Route};
 use crate::partition::read::Position;
 
-/// Where offsets are moved.
+/// The target of an offset reset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetTo {
-    /// To this place in each partition.
+    /// This position in each partition.
     Position(Position),
-    /// So many records on, or back.
+    /// This many records forward, or backward if negative.
     Shift(i64),
 }
 
-/// What becomes of the offset of a partition.
+/// The result of an offset reset for one partition.
 pub struct Reset {
-    /// The partition.
     pub partition: Route,
-    /// The offset before.
+    /// The previous offset.
     pub from: Option<Offset>,
-    /// The offset after, or why it stays.
+    /// The new offset, or the error that left it unchanged.
     pub to: Result<Offset, BrokerError>,
 }
 
 impl Broker {
-    /// Moves the offsets of a group without members: in `partitions`, or in all that have one. With `only_look` it says what
-    /// that would do.
+    /// Resets the offsets of an empty group in `partitions`, or in all partitions that have an
+    /// offset. A dry run only returns the planned changes.
     pub async fn reset_offsets(
         &self,
         principal: &Principal,
@@ -47,7 +46,7 @@ impl Broker {
                 let (group, members) = (group.clone(), found.members.len());
                 return Err(Refusal::GroupNotEmpty { group, members }.into());
             }
-            // Offsets may be set for a group that is yet to come.
+            // Offsets may be set for a group that does not exist yet.
             Err(error) if error.reason() == Reason::GroupNotFound && partitions.is_some() => {}
             found => drop(found?),
         }

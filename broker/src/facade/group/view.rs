@@ -1,4 +1,4 @@
-//! A group with how far behind it is.
+//! Describes a group together with its lag.
 
 use std::collections::BTreeMap;
 
@@ -15,38 +15,33 @@ use crate::partition::read::{Bounds, Position};
 
 /// A group, with each partition that it reads or has an offset in.
 pub struct GroupView {
-    /// What its coordinator knows.
+    /// The coordinator's description of the group.
     pub group: GroupDescription,
-    /// By topic and partition.
+    /// Sorted by topic and partition.
     pub partitions: Vec<PartitionView>,
 }
 
-/// A partition as a group sees it.
+/// A group's state in one partition.
 pub struct PartitionView {
-    /// The topic.
     pub topic: TopicName,
-    /// The partition.
     pub partition: u32,
-    /// Who reads it.
+    /// The member that the partition is assigned to.
     pub member: Option<MemberId>,
-    /// Where the group is.
     pub committed: Option<CommittedOffset>,
-    /// How far behind that is.
     pub lag: Result<Lag, BrokerError>,
 }
 
-/// How far behind a group is in a partition.
+/// A group's lag in one partition.
 pub struct Lag {
-    /// The partition's offsets.
     pub bounds: Bounds,
-    /// Records that wait for the group, if it has an offset.
+    /// Number of unconsumed records, if the group has an offset.
     pub records: Option<u64>,
-    /// How long the first of them has waited, if that is known.
+    /// Age of the oldest unconsumed record, if known.
     pub ms: Option<u64>,
 }
 
 impl Broker {
-    /// Everything about a group.
+    /// Describes a group, with its assignment and lag in each partition.
     pub async fn group(
         &self,
         principal: &Principal,
@@ -110,7 +105,7 @@ impl Broker {
                 let appended_ms = blocking(move || shown.view.time_of(next)).await;
                 appended_ms.map(|appended_ms| now_ms.saturating_sub(appended_ms).max(0) as u64)
             }
-            // Only the leader knows the times of appends.
+            // Only the leader knows the append times.
             (_, Route::At(_)) => None,
         };
         Ok(Lag {

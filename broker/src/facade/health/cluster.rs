@@ -1,4 +1,4 @@
-//! Findings that follow from the metadata: about the quorum, the brokers and their replicas.
+//! Findings derived from the metadata, about the quorum, the brokers and their replicas.
 
 use std::collections::BTreeSet;
 
@@ -8,11 +8,11 @@ use headwater_core::metadata::{Broker as Registered, Duty, Image, Partition, Top
 use super::Broker;
 use crate::findings::{Finding, FindingReason as Reason};
 
-/// Topics that a finding names; the message says how many there are.
+/// Maximum number of topics that a finding names. The message gives the total.
 const TOPICS_NAMED_MAX: usize = 8;
 
 impl Broker {
-    /// A single broker has them only after a recovery or a restore.
+    /// A single broker has such findings only after a recovery or a restore.
     pub(super) fn cluster_findings(&self) -> Vec<Finding> {
         let image = self.image();
         if image.brokers().count() < 2 {
@@ -126,7 +126,7 @@ fn replication(image: &Image) -> impl Iterator<Item = Finding> {
             && !has_too_few(topic, partition)
     });
     let staying = image.staying_brokers().count();
-    // The groups topic grows by itself.
+    // The groups topic gains replicas automatically.
     let short = Affected::find(image, |topic, _, partition| {
         let factor = topic.replication_factor as usize;
         image.groups_topic() != Some(topic.id)
@@ -155,7 +155,7 @@ fn replication(image: &Image) -> impl Iterator<Item = Finding> {
     findings.into_iter().flatten()
 }
 
-/// All partitions with one fault.
+/// The partitions affected by one fault.
 #[derive(Default)]
 struct Affected<'a> {
     partitions: usize,

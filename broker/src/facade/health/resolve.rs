@@ -1,4 +1,4 @@
-//! Recognises stored findings whose cause is gone.
+//! Detects stored findings whose cause no longer exists.
 
 use headwater_core::metadata::Image;
 use headwater_core::names::TopicName;

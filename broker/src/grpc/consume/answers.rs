@@ -1,4 +1,4 @@
-//! Reads what a member is assigned, as its client takes it.
+//! Reads a member's assigned partitions as fast as its client consumes them.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -26,23 +26,23 @@ use crate::facade::{Beginning, Broker, FetchedPartition, ReadElsewhere, Route};
 use crate::limits::{DRAIN_RECONNECT, HEARTBEAT_DEFAULT};
 use crate::partition::read::Position;
 
-/// The answering side of a stream.
+/// The response side of a `Consume` stream.
 pub(super) struct Answers {
     broker: Arc<Broker>,
     reading: Reading,
     draining: watch::Receiver<bool>,
     contact: watch::Receiver<Contact>,
     news: mpsc::Receiver<News>,
-    /// To be said before anything is read.
+    /// Messages to send before more records are read.
     said: VecDeque<Message>,
     cursors: Cursors,
-    /// Not read until the client says so.
+    /// Not read until the client resumes them.
     paused: Vec<Cursor>,
-    /// Not read until the client goes on elsewhere.
+    /// Not read until the client seeks to another offset.
     failed: Vec<Cursor>,
-    /// Read by the client itself, from their leaders.
+    /// Read by the client directly from their leaders.
     elsewhere: Vec<ReadElsewhere>,
-    /// Bytes of records that the client has room for.
+    /// Bytes of records that the client can still accept.
     credit_bytes: i64,
 }
 
@@ -69,7 +69,7 @@ impl Answers {
         }
     }
 
-    /// All messages; an error or the word that the broker stops is the last.
+    /// Returns the response stream. It ends after an error or a `Draining` message.
     pub(super) fn into_stream(
         self,
     ) -> impl Stream<Item = Result<v1::ConsumeResponse, Status>> + Send {
@@ -85,11 +85,11 @@ impl Answers {
         })
     }
 
-    /// The next message; `None` at the end.
+    /// Returns the next message, or `None` at the end of the stream.
     async fn next(&mut self) -> Result<Option<Message>, BrokerError> {
         let heartbeat_at = Instant::now() + HEARTBEAT_DEFAULT;
         loop {
-            // The group has another coordinator by now if this broker is isolated.
+            // If this broker is isolated, the group already has another coordinator.
             if *self.draining.borrow() || *self.contact.borrow() == Contact::Isolated {
                 let reconnect_after_ms = DRAIN_RECONNECT.as_millis() as i64;
                 let draining = v1::SubscribeDraining { reconnect_after_ms };
@@ -233,7 +233,7 @@ impl Answers {
         self.paused = paused.collect();
     }
 
-    /// Data of the next partition in turn that has any.
+    /// Reads from the next partition that has data, round-robin.
     async fn read(&mut self) -> Option<v1::PartitionData> {
         loop {
             let number = self.cursors.next_behind()?;
@@ -243,13 +243,14 @@ impl Answers {
             };
             let cursor = self.cursors.get_mut(number);
             match fetched.result {
-                // Retention was faster than the member.
+                // Retention deleted records before the member read them.
                 Err(BrokerError::OffsetOutOfRange { start, .. }) if cursor.next_offset < start => {
                     cursor.next_offset = start;
                 }
                 Err(error) => {
                     let key = cursor.partition.key();
-                    // Members look for the leader after NOT_LEADER, but report other errors to the application.
+                    // Members look up the leader again after NOT_LEADER, but report other errors to
+                    // the application.
                     let error = match self.broker.is_failover(&error)
                         && error.reason() != Reason::NotLeader
                     {
@@ -272,12 +273,12 @@ impl Answers {
         }
     }
 
-    /// A partition that cannot be read holds up none but itself.
+    /// Suspends a partition that cannot be read, so that it does not block the others.
     fn fail(&mut self, partition: PartitionKey, error: BrokerError) -> v1::PartitionData {
         let cursor = self
             .cursors
             .remove(partition)
-            .expect("it was read just now");
+            .expect("the partition was just read");
         let data = self.error(&cursor.partition, cursor.next_offset, error);
         self.failed.push(cursor);
         data
@@ -314,7 +315,8 @@ fn elsewhere_to_wire(partition: &ReadElsewhere) -> v1::AssignedPartition {
     }
 }
 
-/// What data takes of the credit: `batches` and `records` as encoded, and nothing around them.
+/// Returns the credit that `data` consumes: the encoded size of `batches` and `records`, without
+/// the enclosing fields.
 fn charged_bytes(data: &v1::PartitionData) -> i64 {
     let records = data.records.iter().map(|record| record.encoded_len());
     (data.batches.len() + records.sum::<usize>()) as i64

@@ -1,4 +1,4 @@
-//! Speaks for a member with its client and with the group's coordinator.
+//! The task that mediates between a member's client and the group's coordinator.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -26,25 +26,26 @@ use crate::group::Attendance;
 use crate::partition::read::Position;
 use crate::peer::forward::LOOK_INTERVAL;
 
-/// A member whose connection is here.
+/// A group member that is connected to this broker.
 pub(super) struct Member {
     broker: Arc<Broker>,
     principal: Principal,
     group: GroupKey,
     start: Position,
-    /// As the coordinator knows it, with the latest assignment that the client has taken over.
+    /// The member's identity at the coordinator, with the epoch of the latest assignment that the
+    /// client has confirmed.
     caller: Caller,
     attendance: Attendance,
-    /// The latest assignment that the client was told.
+    /// Epoch of the latest assignment sent to the client.
     told: GroupEpoch,
     reads: BTreeSet<PartitionKey>,
     say: mpsc::Sender<News>,
 }
 
-/// What a member gets with its membership.
+/// A member's initial state after joining.
 pub(super) struct First {
     assignment: Assignment,
-    /// Where it goes on in partitions that it has kept.
+    /// The offsets at which a returning member resumes the partitions it has kept.
     positions: HashMap<PartitionKey, Offset>,
 }
 
@@ -58,7 +59,7 @@ impl Member {
         mut positions: HashMap<PartitionKey, Offset>,
         say: mpsc::Sender<News>,
     ) -> Result<(Member, First), BrokerError> {
-        // First, so that nothing is missed.
+        // Register before joining, so that no notification is missed.
         let attendance = broker.attend_group(group.clone(), join.member.clone());
         let (member, instance, epoch) = (join.member.clone(), join.instance.clone(), join.epoch);
         let joined = broker
@@ -70,7 +71,7 @@ impl Member {
             kept,
         } = joined
         else {
-            unreachable!("who joins is told what it reads");
+            unreachable!("a join always returns an assignment");
         };
         positions.retain(|partition, _| kept.contains(partition));
         let member = Member {
@@ -96,7 +97,7 @@ impl Member {
         Ok((member, first))
     }
 
-    /// Listens to the client until it leaves or its stream ends.
+    /// Processes the client's messages until it leaves or its stream ends.
     pub(super) async fn run(mut self, first: First, requests: Receiving<v1::ConsumeRequest>) {
         if let Err(error) = self.serve(first, requests).await {
             self.say(News::Failed(error)).await;
@@ -122,7 +123,7 @@ impl Member {
                 }
                 () = self.say.closed() => return Ok(()),
             };
-            // A stream that breaks is no leave.
+            // A broken stream does not make the member leave the group.
             let Ok(Some(request)) = request else {
                 return Ok(());
             };
@@ -145,7 +146,7 @@ impl Member {
                     return Ok(());
                 }
                 Some(ClientMessage::Open(_)) => {
-                    let message = "only the first message of a stream may be one";
+                    let message = "it is only allowed as the first message of a stream";
                     return Err(BrokerError::invalid("open", message));
                 }
                 None => {
@@ -156,7 +157,8 @@ impl Member {
         }
     }
 
-    /// Then nobody here hears of its assignments.
+    /// Whether another broker coordinates the group. If so, this broker is not notified of new
+    /// assignments.
     fn is_coordinated_elsewhere(&self) -> bool {
         let coordinator = self.broker.coordinator_of(&self.group);
         coordinator.is_some_and(|coordinator| coordinator != self.broker.id())
@@ -168,12 +170,13 @@ impl Member {
             .await
     }
 
-    /// Nobody listening any more is noticed elsewhere.
+    /// Sends an event to the response stream. A closed channel is detected in `serve`.
     async fn say(&self, news: News) {
         drop(self.say.send(news).await);
     }
 
-    /// The client has taken over an assignment, and has given up what it took away.
+    /// Records that the client has applied the assignment of `epoch` and released the revoked
+    /// partitions.
     fn confirm(&mut self, epoch: i64) -> Result<(), BrokerError> {
         let epoch = GroupEpoch(u64::try_from(epoch).unwrap_or_default());
         if epoch > self.told {
@@ -187,7 +190,7 @@ impl Member {
         Ok(())
     }
 
-    /// Gives a sign of life, and takes a new assignment.
+    /// Sends a heartbeat, and applies the new assignment if there is one.
     async fn beat(&mut self) -> Result<(), BrokerError> {
         let heartbeat = self.ask(Request::Heartbeat(self.caller.clone())).await;
         let followed = match heartbeat {
@@ -197,7 +200,7 @@ impl Member {
             heartbeat => heartbeat.map(drop),
         };
         match followed {
-            // The next sign of life is soon enough, unless it has to go to another broker.
+            // The next heartbeat retries, unless the coordinator has moved to another broker.
             Err(error @ BrokerError::CoordinatedElsewhere { .. }) => Err(error),
             Err(error) if error.reason() == Reason::NotCoordinator => Ok(()),
             followed => followed,
@@ -295,7 +298,7 @@ impl Member {
         let resolved = resolved
             .into_iter()
             .next()
-            .expect("one question, one answer");
+            .expect("one result per query");
         Ok((key, resolved?.offset))
     }
 }

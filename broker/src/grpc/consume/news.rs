@@ -1,4 +1,4 @@
-//! What the one who speaks for a member says to the one who reads for it.
+//! Events that a member's task sends to its response stream.
 
 use std::collections::BTreeSet;
 
@@ -10,23 +10,22 @@ use headwater_record::Offset;
 use crate::error::BrokerError;
 use crate::facade::Beginning;
 
-/// What is new for a member.
 pub(super) enum News {
-    /// It reads these partitions from now on.
+    /// The member's assignment has changed to these partitions.
     Assigned {
         epoch: GroupEpoch,
         partitions: BTreeSet<PartitionKey>,
-        /// Where those begin that it has not read before.
+        /// Start positions of the newly assigned partitions.
         beginning: Beginning,
     },
-    /// It has taken records of so many bytes.
+    /// The client grants this many more bytes of credit.
     Credit(i64),
-    /// It goes on here.
+    /// The client continues this partition at this offset.
     Seek(PartitionKey, Offset),
-    /// These partitions rest, and no others.
+    /// Exactly these partitions are paused.
     Pause(BTreeSet<PartitionKey>),
-    /// It is to be told this.
+    /// A message to send to the client.
     Tell(Message),
-    /// The stream ends.
+    /// Ends the stream with this error.
     Failed(BrokerError),
 }

@@ -1,4 +1,4 @@
-//! How a member opens its stream.
+//! Parses the message that opens a member's stream.
 
 use std::collections::HashMap;
 
@@ -23,16 +23,16 @@ use crate::limits::ANSWER_BYTES;
 use crate::memory::Held;
 use crate::partition::read::Position;
 
-/// A session may miss two signs of life.
+/// A session survives two missed heartbeats.
 const HEARTBEATS_PER_SESSION: u32 = 3;
 
-/// What a member has asked for.
+/// The validated options of a `ConsumeOpen` message.
 pub(super) struct Opened {
     pub(super) group: GroupKey,
     pub(super) join: Join,
-    /// Where to begin partitions in which the group has no offset.
+    /// Start position for partitions in which the group has no offset.
     pub(super) start: Position,
-    /// Where a member that returns was.
+    /// The previous offsets of a returning member.
     pub(super) positions: HashMap<PartitionKey, Offset>,
     pub(super) reading: Reading,
     pub(super) credit_bytes: i64,
@@ -63,7 +63,7 @@ impl Opened {
         };
         let positions = open.positions.iter().filter_map(|place| {
             let (topic, partition) = (&place.topic, place.partition);
-            // One that has gone since is not read any more.
+            // Ignore partitions that no longer exist.
             let key = broker.partition_key(principal, Action::Consume, topic, partition);
             Some((key.ok()?, Offset::from_i64(place.offset)?))
         });
@@ -114,7 +114,7 @@ impl Opened {
         })
     }
 
-    /// What the member is told once it has joined.
+    /// Builds the response that the member receives once it has joined.
     pub(super) fn answer(&self) -> v1::ConsumeOpened {
         let session_timeout_ms = self.join.session_timeout_ms;
         v1::ConsumeOpened {

@@ -1,4 +1,4 @@
-//! The broker settings that tools look for, with the values that are in force here.
+//! The broker settings that Kafka tools look for, with this broker's effective values.
 
 use headwater_core::group::limits::{MEMBERS_MAX, METADATA_BYTES_MAX, SESSION_TIMEOUT_MS};
 use headwater_core::limits::{GROUPS_TOPIC_PARTITIONS, REPLICA_LAG_MS_MAX};
@@ -12,7 +12,7 @@ use crate::limits::KAFKA_IDLE_MAX;
 
 const HOUR_MS: u64 = 3_600_000;
 
-/// All settings of this broker, by name.
+/// Returns all settings of this broker, sorted by name.
 pub(super) fn of_broker(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let mut entries = topic_defaults(caller);
     entries.extend(identity(caller));
@@ -23,7 +23,7 @@ pub(super) fn of_broker(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     entries
 }
 
-/// The settings that Kafka keeps for the whole cluster.
+/// Returns the settings that Kafka keeps cluster-wide.
 pub(super) fn of_cluster(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let mut entries = topic_defaults(caller);
     entries.retain(|entry| entry.config_source == Source::Cluster as i8);
@@ -44,7 +44,7 @@ fn topic_defaults(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     entries.collect()
 }
 
-/// A value that differs from Kafka's default is described as configured.
+/// Builds an entry. A value that differs from Kafka's default is reported as explicitly configured.
 fn setting(
     name: &'static str,
     kind: Type,

@@ -1,4 +1,4 @@
-//! One described setting.
+//! Builds the description of one setting.
 
 use headwater_core::metadata::Syntax;
 use headwater_kafka::messages::describe_configs::{
@@ -7,7 +7,7 @@ use headwater_kafka::messages::describe_configs::{
 
 const DOCUMENTATION: &str = "See docs/reference/kafka-settings.md in Headwater's documentation.";
 
-/// The type of a value, as Kafka numbers it.
+/// Kafka's codes for the type of a value.
 #[derive(Clone, Copy)]
 pub(super) enum Type {
     Boolean = 1,
@@ -32,7 +32,7 @@ impl From<Syntax> for Type {
     }
 }
 
-/// The origin of a value, as Kafka numbers it.
+/// Kafka's codes for the source of a value.
 #[derive(Clone, Copy)]
 pub(super) enum Source {
     Topic = 1,
@@ -51,7 +51,8 @@ impl Source {
     }
 }
 
-/// The setting has the value and the source of its first synonym, and is null without one.
+/// Builds an entry with the value and source of its first synonym, or a null value if there is
+/// none.
 pub(super) fn entry(
     name: &'static str,
     kind: Type,

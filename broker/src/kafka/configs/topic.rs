@@ -18,7 +18,7 @@ const NULL_BY_DEFAULT: [&str; 4] = [
     "log.roll.ms",
 ];
 
-/// The values of a topic that sets none.
+/// The values that apply to a topic without overrides.
 pub(super) struct Defaults {
     configured: TopicConfig,
     built_in: TopicConfig,
@@ -26,7 +26,7 @@ pub(super) struct Defaults {
 }
 
 impl Defaults {
-    /// `two_in_sync` is the cluster's rule for the minimum ISR.
+    /// `two_in_sync` is whether the cluster requires a minimum ISR of two.
     pub(super) fn new(caller: &Caller, two_in_sync: bool) -> Defaults {
         let settings = &caller.settings;
         let convert = |config: EffectiveConfig| match settings.tier {
@@ -46,14 +46,14 @@ impl Defaults {
         }
     }
 
-    /// The values of the key's broker setting, by precedence.
+    /// Returns the values of the key's broker setting, in order of precedence.
     pub(super) fn synonyms(&self, key: &KafkaKey) -> Vec<DescribeConfigsSynonym> {
         let Some(name) = key.broker_key else {
             return Vec::new();
         };
         let (configured, built_in) = (value(&self.configured, key), value(&self.built_in, key));
         let first = match name {
-            // Kafka keeps this one as a default of the cluster too.
+            // Kafka also keeps this one as a cluster-wide default.
             "min.insync.replicas" => {
                 Some(Source::Cluster.synonym(name, self.min_in_sync.to_string()))
             }
@@ -71,7 +71,7 @@ fn value(defaults: &TopicConfig, key: &KafkaKey) -> Option<String> {
     defaults.kafka_value(key).or_else(fixed)
 }
 
-/// All settings of a topic.
+/// Describes all settings of a topic.
 pub(in crate::kafka) fn of_topic(
     caller: &Caller,
     topic: &Topic,

@@ -1,4 +1,5 @@
-//! Keeps removed replicas until their leader has confirmed the records, and reports logs that a leader contradicts.
+//! Keeps removed replicas until their leader has confirmed the records, and reports logs that
+//! conflict with the leader's.
 
 use headwater_core::ids::TopicId;
 use headwater_core::replica::{Agreement, Disposal};
@@ -20,7 +21,8 @@ impl Reconciler {
         Ok(())
     }
 
-    /// Has the removed replicas follow their present leaders. One that is a replica again keeps its log.
+    /// Makes the removed replicas follow their current leaders. One that is assigned again keeps
+    /// its log.
     pub(super) fn update_removed(&mut self, taken_away: &[PartitionKey]) {
         self.removed.extend(taken_away);
         for key in self.removed.clone() {

@@ -1,4 +1,4 @@
-//! Carries out the repair of this broker's replicas. `Image::repair` decides each step.
+//! Repairs this broker's replicas. `Image::repair` decides each step.
 
 use headwater_core::ids::TopicId;
 use headwater_core::limits::REPLICA_REPORTS_PER_COMMAND_MAX;
@@ -10,7 +10,7 @@ use super::{Link, Reconciler};
 use crate::findings::{Finding, FindingReason};
 use crate::metadata::{Decision, send};
 
-/// The quorum's answer to a report.
+/// The pending result of a replica report.
 type Reported = oneshot::Receiver<Decision>;
 
 impl Reconciler {
@@ -42,7 +42,8 @@ impl Reconciler {
         !discarded.is_empty()
     }
 
-    /// Does not wait for the quorum. The next round repeats what was lost or did not fit.
+    /// Proposes a report without waiting for the quorum. The next round repeats anything that was
+    /// lost or did not fit.
     fn send_report(
         &self,
         link: &Link,

@@ -1,15 +1,17 @@
-//! How a follower's log is cut where its leader has other records.
+//! Truncates a follower's log where it diverges from the leader's.
 //!
-//! A cut lowers the partition's sync mark, and the syncer writes the marks of a round after it has told that the round is
-//! done. So a log is cut when no round is under way and the marks of the last one are written: an empty round, which the
-//! syncer takes up after them, tells that.
+//! Truncation lowers the partition's sync mark, and the syncer writes a round's marks after it has
+//! reported the round as done. A log is therefore truncated only when no round is running and the
+//! last round's marks are written. An empty round, which the syncer starts only after writing them,
+//! signals that.
 
 use super::Shard;
 use crate::partition::round::Round;
 
 impl Shard {
-    /// Cuts the logs that have to be cut, unless the syncer may be about one of them. Blocks for the time of some syncs:
-    /// that is rare, and all that a log knows of its end changes with it.
+    /// Runs the pending truncations, unless the syncer may be working on one of these logs. Blocks
+    /// for several syncs, which is acceptable because truncation is rare and changes all state
+    /// about the log's end.
     pub(super) fn cut_logs(&mut self) {
         if self.round_running || self.marks_are_due || self.env.storage.has_failed() {
             return;
@@ -21,7 +23,7 @@ impl Shard {
             if let Err(error) = slot.replica.truncate() {
                 return self.env.storage.fail(&error);
             }
-            // What follows from it, a turn says.
+            // Step the replica, so that it emits the resulting outputs.
             if slot.inbox.is_empty() {
                 self.touched.push(key);
             }
@@ -29,7 +31,7 @@ impl Shard {
         self.take_turns();
     }
 
-    /// Has the syncer tell when the marks of its last round are written.
+    /// Sends an empty round, whose completion shows that the previous round's marks are written.
     pub(super) fn await_marks(&mut self) {
         self.round_running = true;
         self.syncer.send(Round::default());

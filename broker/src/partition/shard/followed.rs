@@ -1,4 +1,4 @@
-//! What a leader needs beside its turns to see how its followers get on.
+//! Follower fetches and ticks, with which a leader tracks its followers' progress.
 
 use std::time::Duration;
 
@@ -9,8 +9,9 @@ use super::Shard;
 use crate::limits::{SHARD_TICK_FOLLOWERS, SHARD_TICK_FULL};
 
 impl Shard {
-    /// A follower says what it needs and how far it has got. It may have heard of a new leader before that one has, or not
-    /// count yet: so this is kept, and said again when the replica is told another role.
+    /// Handles a follower's fetch. The follower may learn of a new leader before the leader itself
+    /// does, or may not be a known replica yet, so the fetch is kept and replayed at the next role
+    /// change.
     pub(super) fn fetched(&mut self, key: PartitionKey, by: Peer, fetch: Fetch) {
         if let Some(slot) = self.slots.get_mut(&key) {
             slot.reports.retain(|(peer, _)| peer.broker != by.broker);
@@ -19,10 +20,10 @@ impl Shard {
         }
     }
 
-    /// Has every replica look at the time when that is due, and in between those that need it each second.
+    /// Ticks all replicas once per retention interval, and those that need it once per second.
     pub(super) fn tick(&mut self) {
         let now = self.env.clock.now();
-        // On a full disk what is safe in the tier goes at once.
+        // On a full disk, drop uploaded segments promptly.
         let interval = match self.env.storage.is_full() {
             true => self.env.retention_interval.min(SHARD_TICK_FULL),
             false => self.env.retention_interval,

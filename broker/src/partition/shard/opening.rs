@@ -1,4 +1,4 @@
-//! How partitions come to a shard, and leave it.
+//! Opens and closes a shard's partitions, and changes their roles.
 
 use std::time::Instant;
 
@@ -55,7 +55,8 @@ impl Shard {
         drop(done.send(opened));
     }
 
-    /// Has a replica lead or follow from now on. That it does is shown at once: followers wait for a new leader.
+    /// Makes a replica leader or follower. The change is published immediately, because followers
+    /// wait for a new leader.
     pub(super) fn change_role(&mut self, key: PartitionKey, role: Role) {
         let Some(slot) = self.slots.get_mut(&key) else {
             return;
@@ -83,7 +84,7 @@ impl Shard {
             .storage
             .with_reserve(|| Log::open(&env.log, key, config.clone(), now, open.clean))?;
         if let Some(tiered) = open.tiered.filter(|_| report.start_lost) {
-            // The tier has records that the damaged file said nothing of any more.
+            // The damaged file lost the log start, but the tier still has older records.
             log.restore_start(tiered.start)?.run()?;
         }
         Ok((log, report))
@@ -94,7 +95,7 @@ impl Shard {
             slot.inbox.push(Input::Abandon);
             self.touched.push(key);
             self.take_turns();
-            let slot = self.slots.remove(&key).expect("it was there just now");
+            let slot = self.slots.remove(&key).expect("the slot was just looked up");
             if let Some(leader) = slot.role.leader() {
                 self.env.fetches.forget(leader, key);
             }
@@ -103,8 +104,8 @@ impl Shard {
         }
     }
 
-    /// Tells those who wait for closed partitions, unless a round may still be about their files: what it syncs by name
-    /// must not go away. No later round is.
+    /// Notifies the callers waiting for closed partitions, unless a running round may still sync
+    /// their files by name. Later rounds never include them.
     pub(super) fn tell_closed(&mut self) {
         if !self.round_running {
             for done in self.closing.drain(..) {

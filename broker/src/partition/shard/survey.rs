@@ -1,4 +1,4 @@
-//! A shard's part of the broker's check of itself.
+//! A shard's part of the broker's self-check.
 
 use headwater_core::monitor::FollowerLags;
 

@@ -1,4 +1,5 @@
-//! A shard whose disk is full, with and without copies in the tier, or slow while a partition is closed.
+//! Tests a shard whose disk is full, with and without copies in the tier, or is slow while a
+//! partition is closed.
 
 mod gated;
 mod roles;
@@ -174,7 +175,7 @@ fn on_a_full_disk_copies_of_what_is_in_the_tier_go_and_nothing_else_does() {
     }
     bench.storage.met_full();
     bench.assert_refused();
-    // Several ticks.
+    // Wait for several ticks.
     std::thread::sleep(Duration::from_millis(500));
     let start = bench.view().local_start();
     assert_eq!(start, Offset::ZERO, "nothing is in the tier");
@@ -192,10 +193,10 @@ fn on_a_full_disk_copies_of_what_is_in_the_tier_go_and_nothing_else_does() {
     }
     bench.assert_refused();
 
-    // The next look at the disk finds room.
+    // The next disk check finds free space.
     bench.storage.check_space().unwrap();
     bench.append().unwrap();
-    // With room again local retention counts, which here is without bound.
+    // With free space again, local retention applies, which is unbounded here.
     bench.tiered(40);
     std::thread::sleep(Duration::from_millis(500));
     assert_eq!(bench.view().local_start(), local);
@@ -258,7 +259,7 @@ fn a_stop_does_not_wait_for_room() {
         bench.shard.send(Message::Stop { done });
         WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());
     });
-    assert_eq!(disk.read(Path::new("poisoned")), None, "the disk is well");
+    assert_eq!(disk.read(Path::new("poisoned")), None, "the disk is not marked as failed");
 }
 
 #[test]
@@ -300,11 +301,11 @@ fn gated() -> (Bench, Arc<Gate>) {
 #[test]
 fn a_partition_counts_as_closed_when_no_sync_is_about_its_files_any_more() {
     let (bench, gate) = gated();
-    // The first record needs directories synced, for the epochs file before it.
+    // The first record needs directory syncs, for the epochs file that precedes it.
     let closed = gate.open.write().unwrap();
     gate.reached.store(false, Ordering::SeqCst);
     std::thread::scope(|scope| {
-        // Refused or not: nobody waits for it any more.
+        // The outcome of the append does not matter.
         scope.spawn(|| drop(bench.append()));
         WAIT.until_blocking("a directory is synced", || {
             gate.reached.load(Ordering::SeqCst)
@@ -315,7 +316,7 @@ fn a_partition_counts_as_closed_when_no_sync_is_about_its_files_any_more() {
         std::thread::sleep(Duration::from_millis(200));
         assert!(
             told.try_recv().is_err(),
-            "a sync of its directories is on the way"
+            "a sync of its directories is in flight"
         );
         drop(closed);
         told.blocking_recv().unwrap();
@@ -337,7 +338,7 @@ fn a_shard_stops_once_its_storage_has_failed_whatever_it_was_about_to_write() {
         runtime.unwrap().block_on(deleted).unwrap_err()
     };
     std::thread::scope(|scope| {
-        // The first start is on its way to the disk, and the next one waits for it.
+        // The first log start write is in flight, and the second waits for it.
         scope.spawn(|| delete(1));
         WAIT.until_blocking("a directory is synced", || {
             gate.reached.load(Ordering::SeqCst)

@@ -2,7 +2,7 @@
 //!
 //! Appends go on one stream for each pair of brokers, which keeps their order (`appends.rs`). Reads and changes of single
 //! partitions are calls of the public services of the other broker's internal listener (`partitions.rs`). Questions about groups
-//! go to their coordinators (`groups.rs`). Nothing is handed on twice: `service.rs` answers a broker or refuses.
+//! go to their coordinators (`groups.rs`). Nothing is handed on twice: `service.rs` answers a broker or rejects.
 
 mod appends;
 mod groups;

@@ -1,4 +1,4 @@
-//! What this broker asks of others in the name of its clients, by the services that those have too.
+//! Forwards clients' requests to other brokers through the public services.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use crate::partition::route::Elsewhere;
 use crate::rpc::convert;
 
 impl Forwarding {
-    /// Reads partitions that a broker leads.
+    /// Fetches partitions from their leader.
     pub(crate) async fn fetch(
         &self,
         leader: BrokerId,
@@ -53,7 +53,7 @@ impl Forwarding {
             Ok::<_, Status>(fetched.into_inner().partitions)
         };
         let fetched = fetched.await.unwrap_or_else(|status| {
-            tracing::info!(%leader, %status, "partitions that it leads cannot be read");
+            tracing::info!(%leader, %status, "cannot fetch from the partitions' leader");
             Vec::new()
         });
         let mut fetched = fetched.into_iter();
@@ -67,7 +67,7 @@ impl Forwarding {
         answers.collect()
     }
 
-    /// Looks up a position in a partition.
+    /// Resolves a position on the partition's leader.
     pub(crate) async fn resolve(
         &self,
         partition: &Elsewhere,
@@ -103,7 +103,8 @@ impl Forwarding {
         })
     }
 
-    /// Moves a partition's log start; `None` is the high watermark.
+    /// Advances a partition's log start offset to `before`, or to the high watermark if it is
+    /// `None`.
     pub(crate) async fn delete_records(
         &self,
         partition: &Elsewhere,
@@ -130,7 +131,8 @@ impl Forwarding {
         }
     }
 
-    /// What a broker shows of the partitions of a topic that it leads; nothing if it cannot be reached.
+    /// Returns a broker's report on the partitions of `topic` that it leads. Empty if the broker is
+    /// unreachable.
     pub(crate) async fn list_partitions(
         &self,
         leader: BrokerId,
@@ -159,14 +161,14 @@ impl Forwarding {
     }
 }
 
-/// A request that waits a while longer than it asks the other broker to.
+/// Builds a request whose timeout exceeds `wait` by the forwarding timeout.
 fn within<T>(wait: Duration, message: T) -> Request<T> {
     let mut request = Request::new(message);
     request.set_timeout(wait + FORWARD_TIMEOUT);
     request
 }
 
-/// The leader is on its way out, or cannot be reached from here.
+/// The error for a leader that is stepping down or is unreachable from this broker.
 fn unreached(topic: &str, partition: u32) -> BrokerError {
     BrokerError::PartitionOffline {
         topic: topic.to_owned(),
@@ -202,7 +204,8 @@ fn fetched_partition(data: v1::PartitionData, entry: &FetchEntry) -> FetchedPart
     }
 }
 
-/// An error of another broker, in this one's words where somebody acts upon it.
+/// Converts another broker's error. An out-of-range offset gets its own variant, because callers
+/// act on it.
 fn told(error: v1::Error, asked: Position) -> BrokerError {
     let fact = |name: &str| error.metadata.get(name);
     let offset = |name: &str| Offset::from_i64(fact(name)?.parse().ok()?);

@@ -1,4 +1,4 @@
-//! What other brokers have handed on to this one.
+//! Serves requests that other brokers have forwarded to this one.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -64,9 +64,8 @@ pub(crate) trait ForwardHandler: Send + Sync {
 /// `ForwardService`, without the generated server, which would copy batches.
 #[derive(Clone)]
 pub(crate) struct ForwardServer {
-    /// Does what was handed on.
     pub(crate) broker: Arc<dyn ForwardHandler>,
-    /// Turns true when this broker serves no client any more: streams end.
+    /// Becomes `true` when this broker stops serving clients, which ends the streams.
     pub(crate) unserved: watch::Receiver<bool>,
 }
 
@@ -80,7 +79,7 @@ impl Calls for ForwardServer {
                 let asked = self.ask_coordinator(request.into_body()).await;
                 answer(asked.map(|said| Response::new(streams::iter([Ok(said)]))))
             }
-            _ => Status::unimplemented("there is no such call").into_http(),
+            _ => Status::unimplemented("unknown method").into_http(),
         }
     }
 }
@@ -138,7 +137,8 @@ impl ForwardServer {
             }
             let (key, terms, encoding) = read_terms(&request)?;
             let slot = reply_slot(request.number, encoding);
-            // Clients of this broker cannot use it up, so that two brokers never wait for each other.
+            // Forwarded batches have their own budget, which local clients cannot exhaust, so two
+            // brokers never wait for each other.
             let memory = self.broker.reserve(request.batch.len()).await;
             let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize);
             let batch = batch.map_err(|error| refused(Reason::InvalidBatch, error.to_string()))?;
@@ -208,7 +208,8 @@ fn not_said(error: impl std::fmt::Display) -> Status {
     refused(Reason::InvalidRequest, message)
 }
 
-/// Streams of the other broker's clients, as this broker calls them, and where they have written.
+/// Maps the stream ids of the other broker's clients to local stream ids and the partitions they
+/// have written to.
 #[derive(Default)]
 struct Streams(HashMap<OrderStream, (OrderStream, HashSet<PartitionKey>)>);
 

@@ -1,4 +1,5 @@
-//! The followers' side: a task for each broker that leads partitions of which replicas are here.
+//! The follower side of replication: one task for each broker that leads partitions with a replica
+//! here.
 
 use std::collections::HashSet;
 use std::future::Future;
@@ -25,30 +26,27 @@ use crate::partition::registry::Registry;
 use crate::peer::{Images, PeerChannel};
 use crate::replication::fetches::{Fetches, Lane};
 
-/// The way to another broker's internal listener by the metadata; `None` if that is not known now.
+/// Returns a connection to another broker's internal listener, or `None` if the image has no
+/// address for it.
 pub type Connect = Arc<dyn Fn(&Image, BrokerId) -> Option<PeerChannel> + Send + Sync>;
 
-/// Gets for the followers of this broker what they need.
+/// Runs the replication streams of this broker's followers.
 #[derive(Clone)]
 pub struct Followers {
-    /// The cluster.
     pub cluster: ClusterId,
-    /// This broker.
     pub own: BrokerId,
-    /// The newest metadata.
+    /// Returns the newest metadata.
     pub image: Images,
-    /// What followers need.
     pub fetches: Arc<Fetches>,
     /// Partitions of this broker.
     pub registry: Arc<Registry>,
-    /// The way to others.
     pub connect: Connect,
     /// Bounds the responses of all leaders together.
     pub memory: FollowerMemory,
 }
 
 impl Followers {
-    /// Goes on until `stopped`.
+    /// Runs until `stopped` completes.
     pub async fn run(self, stopped: impl Future<Output = ()>) {
         tokio::pin!(stopped);
         let mut added = self.fetches.watch_leaders();
@@ -67,7 +65,7 @@ impl Followers {
         }
     }
 
-    /// Keeps a stream to one broker while it leads something that is followed here.
+    /// Keeps a stream open to one broker while it leads a partition that is followed here.
     async fn follow(self, leader: BrokerId, lane: Arc<Lane>) {
         let mut pause = REPLICATION_PAUSE_MIN;
         loop {
@@ -83,7 +81,7 @@ impl Followers {
         }
     }
 
-    /// One stream, until it ends.
+    /// Runs one stream until it ends.
     async fn stream(
         &self,
         leader: BrokerId,
@@ -118,7 +116,7 @@ impl Followers {
         }
     }
 
-    /// Gives to the replicas what comes. Reads no further while they have not taken it.
+    /// Passes responses to the replicas. Stops reading while too many are unprocessed.
     async fn take(
         &self,
         lane: &Lane,
@@ -129,13 +127,14 @@ impl Followers {
             let slot = room.clone().acquire_owned().await;
             let (response, reservation) = self.memory.receive(bytes, answers.message()).await;
             let Some(response) = response? else { break };
-            let memory = Arc::new([slot.expect("it is never closed"), reservation]);
+            let memory = Arc::new([slot.expect("the semaphore is never closed"), reservation]);
             for answer in response.answers {
                 let answered = match wire::answered(answer) {
                     Ok(answered) => answered,
-                    // The others are none the worse for it, and this one asks again after a while.
+                    // The other partitions are unaffected, and this one fetches again after a
+                    // delay.
                     Err(error @ WireError::Records { key, .. }) => {
-                        tracing::error!(%error, "records were damaged on their way from the leader");
+                        tracing::error!(%error, "records from the leader were corrupted in transit");
                         lane.answered(key);
                         continue;
                     }
@@ -152,17 +151,18 @@ impl Followers {
                 });
             }
         }
-        Err(Status::unavailable("it has ended the stream"))
+        Err(Status::unavailable("the leader has closed the stream"))
     }
 }
 
-/// Says what the leader does not know.
+/// Sends fetch updates to the leader.
 async fn say(
     lane: &Lane,
     requests: mpsc::Sender<v1::ReplicateRequest>,
 ) -> Result<std::convert::Infallible, Status> {
     loop {
-        // First a place, then what fills it: what changes meanwhile is said once.
+        // Reserve the slot before building the message, so that changes in the meantime are
+        // coalesced.
         let place = requests.reserve().await;
         let place = place.map_err(|_| Status::unavailable("the connection is closed"))?;
         let news = lane.news(REPLICATION_FETCHES_PER_MESSAGE).await;

@@ -11,20 +11,19 @@ use crate::memory::Peers;
 use crate::partition::registry::Registry;
 use crate::peer::Images;
 
-/// What other brokers follow here.
+/// The leader side of replication.
 pub struct Leaders {
-    /// The cluster.
     pub cluster: ClusterId,
-    /// The newest metadata: who else is a broker.
+    /// Returns the newest metadata, against which followers are validated.
     pub image: Images,
     /// Partitions of this broker.
     pub registry: Arc<Registry>,
-    /// Memory for what is on its way to followers.
+    /// Memory budget for in-flight responses to followers.
     pub memory: Peers,
-    /// Says when records were there at the latest.
+    /// Provides an upper bound for append times.
     pub clock: Clock,
     /// Shared by all moves that copy from this broker.
     pub throttle: MoveThrottle,
-    /// Turns true when this broker serves no client any more: streams end.
+    /// Becomes `true` when this broker stops serving clients, which ends the streams.
     pub unserved: watch::Receiver<bool>,
 }

@@ -1,11 +1,12 @@
-//! Replicas get what their leaders have: one stream for each pair of brokers that follow each other.
+//! Replication from leaders to followers, over one stream for each follower and leader broker pair.
 //!
-//! What a follower needs and what a leader counts as stored is decided by `core::replica`. Here is the way between them:
+//! `core::replica` decides what a follower fetches and what a leader counts as stored. This module
+//! is the transport between them:
 //!
 //! ```text
 //!  follower's broker                                   leader's broker
 //!  shard ── Output::Fetch ─▶ fetches ─▶ follower ═══▶ service ── Input::Fetched ──▶ shard
-//!  shard ◀─ Input::Replicate ────────── follower ◀═══ session ◀── what is shown ─── shard
+//!  shard ◀─ Input::Replicate ────────── follower ◀═══ session ◀─ published state ── shard
 //! ```
 
 mod follower;

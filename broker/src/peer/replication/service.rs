@@ -1,4 +1,4 @@
-//! The leaders' side: who may follow, and what followers report.
+//! The leader side of replication: validates followers and receives their fetches.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::partition::message::Message;
 use crate::replication::fetches::Said;
 use crate::rpc::{Calls, answer, refused};
 
-/// The one call.
+/// The path of the service's only method.
 pub(super) const REPLICATE: &str = "/headwater.internal.v1.ReplicationService/Replicate";
 
 impl Calls for Arc<Leaders> {
@@ -30,7 +30,7 @@ impl Calls for Arc<Leaders> {
     async fn answer(self, request: http::Request<Body>) -> http::Response<Body> {
         let answers = match request.uri().path() == REPLICATE {
             true => self.replicate(request.into_body()).await,
-            false => Err(Status::unimplemented("there is no such call")),
+            false => Err(Status::unimplemented("unknown method")),
         };
         answer(answers.map(Response::new))
     }
@@ -48,10 +48,11 @@ impl Leaders {
             Receiving::new(body, REPLICATION_REQUEST_BYTES_MAX);
         let first = requests.message().await?.unwrap_or_default();
         let follower = self.check(first.follower.as_ref())?;
-        tracing::debug!(follower = %follower.broker, "it follows partitions that this broker leads");
+        tracing::debug!(follower = %follower.broker, "a follower has opened a replication stream");
         let (asks, asked) = mpsc::channel(REPLICATION_REQUESTS_WAITING_MAX);
         let leaders = self.clone();
-        // Beside the answers: that a follower has stored something must not wait until it has taken more.
+        // Read on a separate task: a follower's progress report must not wait until it has read
+        // more responses.
         let reading = tokio::spawn(async move {
             let ended = leaders.read(follower, first, requests, &asks).await;
             if let Err(status) = ended {
@@ -71,7 +72,7 @@ impl Leaders {
         Ok(Box::pin(answers))
     }
 
-    /// Refuses all but the present registrations of this cluster's brokers.
+    /// Rejects all but the current registrations of this cluster's brokers.
     fn check(&self, follower: Option<&v1::ReplicateFollower>) -> Result<Peer, Status> {
         let Some(follower) = follower else {
             let message = "the first message does not identify the follower";
@@ -93,7 +94,7 @@ impl Leaders {
         let epoch = BrokerEpoch(follower.broker_epoch as u64);
         if known.epoch != epoch {
             let message = format!(
-                "broker_epoch: the present registration of broker {broker} is {}, not {}",
+                "broker_epoch: the current registration of broker {broker} is {}, not {}",
                 known.epoch.0, epoch.0
             );
             return Err(refused(Reason::BrokerEpochStale, message));
@@ -101,7 +102,7 @@ impl Leaders {
         Ok(Peer { broker, epoch })
     }
 
-    /// Brings each report to its replica, and what asks for records to the session.
+    /// Delivers each fetch to its replica, and those that request records to the session.
     async fn read(
         &self,
         follower: Peer,

@@ -1,7 +1,7 @@
-//! What one follower's broker is answered: news of the partitions that it asks about, many in one message.
+//! Builds the responses to one follower broker, with updates of many partitions in one message.
 //!
-//! The next message is made when the connection has taken the one before, so that whoever does not take any holds little
-//! memory, and nobody else up.
+//! The next message is built only after the connection has taken the previous one, so a stalled
+//! follower holds little memory and blocks no other.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
@@ -28,58 +28,57 @@ use crate::partition::shown::Published;
 use crate::partition::wait::Waiter;
 use crate::replication::fetches::Said;
 
-/// The answers to one follower's broker.
+/// The response stream to one follower broker.
 pub(super) struct Session {
     leaders: Arc<Leaders>,
     follower: BrokerId,
     asked: mpsc::Receiver<Result<Vec<Said>, Status>>,
-    /// Ends with the session.
+    /// The task that reads requests. It is aborted with the session.
     _reading: AbortOnDropHandle<()>,
     places: HashMap<usize, Place>,
     numbers: HashMap<PartitionKey, usize>,
     next_number: usize,
     waiter: Arc<Waiter>,
-    /// Places to look at.
+    /// Tokens of the partitions to check.
     ready: VecDeque<usize>,
-    /// Partitions that are not here, or not yet.
+    /// Fetches for partitions that this broker does not have, or not yet.
     absent: Vec<Said>,
     added: watch::Receiver<()>,
-    /// Places with something to say that can wait: it comes with the next records, or when it is due.
+    /// Partitions with an update that can wait until the next records or until `due`.
     later: BTreeSet<usize>,
     due: Option<Instant>,
-    /// Places of which it was due.
+    /// Deferred partitions whose delay has expired.
     late: BTreeSet<usize>,
-    /// Of the message that the connection takes now.
+    /// The reservation of the message that is being sent.
     memory: Option<OwnedSemaphorePermit>,
     unserved: watch::Receiver<bool>,
     has_ended: bool,
 }
 
-/// A partition that the follower asks about.
+/// A partition that the follower fetches.
 struct Place {
     key: PartitionKey,
     handle: Arc<PartitionHandle>,
-    /// What is to be answered; `None` once it is.
+    /// The pending fetch; `None` once it has a response.
     fetch: Option<Fetch>,
-    /// The next publication names it.
+    /// Whether the next publication wakes the session.
     is_watched: bool,
-    /// High watermark and log start, as the follower knows them.
+    /// The high watermark and log start last sent to the follower.
     told: Option<(Offset, Offset)>,
-    /// Its records cannot be read, and that was logged.
+    /// Whether a read has failed, so that the error is logged only once.
     has_failed: bool,
-    /// The log end when the follower began to copy for a move.
+    /// The log end when the follower started copying for a move.
     backlog_end: Option<Offset>,
 }
 
-/// What a partition has for a follower.
+/// The update that a partition has for a follower.
 enum News {
-    /// Nothing yet.
     None,
-    /// Another high watermark or log start.
+    /// The high watermark or log start has changed.
     Bounds,
     Records,
     Divergence(Diverged),
-    /// Nothing any more: it is closed, or the follower asks about an earlier leadership.
+    /// The partition is closed, or the fetch is for an earlier leader epoch.
     Gone,
 }
 
@@ -111,7 +110,7 @@ impl Session {
         }
     }
 
-    /// The next message; `None` at the end.
+    /// Returns the next message, or `None` at the end of the stream.
     pub(super) async fn next(&mut self) -> Option<Result<v1::ReplicateResponse, Status>> {
         self.memory = None;
         while !self.has_ended {
@@ -127,7 +126,7 @@ impl Session {
         None
     }
 
-    /// Waits until there is a place to look at.
+    /// Waits until there is a partition to check.
     async fn wait(&mut self) -> Result<(), Status> {
         let due = self.due;
         let is_due = async {
@@ -165,7 +164,7 @@ impl Session {
         Ok(())
     }
 
-    /// The follower asks for records.
+    /// Registers a follower's request for records.
     fn ask(&mut self, said: Said) {
         let Said { key, fetch, .. } = said;
         if let Some(&number) = self.numbers.get(&key)
@@ -176,7 +175,7 @@ impl Session {
                 place.told = place.told.filter(|_| !fetch.is_leaving);
                 return self.ready.push_back(number);
             }
-            // The replica may have been closed and opened anew, under another handle.
+            // The replica may have been closed and reopened under another handle.
             self.forget(number);
         }
         let Some(handle) = self.leaders.registry.get(key) else {
@@ -201,7 +200,7 @@ impl Session {
         self.ready.push_back(number);
     }
 
-    /// What there is for the follower now, as much as fits into a message.
+    /// Collects the available updates, as many as fit in one message.
     async fn answers(&mut self) -> Vec<v1::ReplicateAnswer> {
         let mut answers = Vec::new();
         let (mut room, memory) = match self.ready.is_empty() {
@@ -277,7 +276,7 @@ impl Session {
         };
         if let Err(error) = outcome {
             if !std::mem::replace(&mut place.has_failed, true) {
-                tracing::error!(key = ?place.key, %error, "records cannot be replicated");
+                tracing::error!(key = ?place.key, %error, "cannot read records for a follower");
             }
             self.tell_later(number);
             return None;
@@ -317,7 +316,8 @@ impl Session {
 }
 
 impl Place {
-    /// What there is for the follower. If there is nothing, the next publication wakes the session.
+    /// Returns the update for the follower. If there is none, the next publication wakes the
+    /// session.
     fn news(
         &mut self,
         fetch: &Fetch,
@@ -330,7 +330,7 @@ impl Place {
             if !matches!(news, News::None | News::Bounds) || self.is_watched {
                 return (news, published);
             }
-            // What came before it was watched would wake nobody: so it is looked at once more.
+            // Check once more after registering: an earlier publication wakes no waiter.
             self.handle.shown.watch(waiter, number);
             self.is_watched = true;
         }
@@ -347,7 +347,7 @@ impl Place {
         match published.leads {
             Some(epoch) if epoch == fetch.leader_epoch => {}
             Some(epoch) if epoch > fetch.leader_epoch => return News::Gone,
-            // The follower has heard of the leadership first.
+            // The follower has learned of the new epoch before this broker.
             Some(LeaderEpoch(_)) | None => return News::None,
         }
         if let Some(diverged) = fetch.divergence_in(view) {
@@ -366,7 +366,7 @@ impl Place {
     }
 }
 
-/// Batches up to the end of the log: followers store what is not committed yet.
+/// Reads batches up to the log end, because followers also store uncommitted records.
 async fn read(view: LogView, from: Offset, bytes_max: usize) -> Result<ReadSlice, LogError> {
     if let Some(slice) = view.read_now(from, Offset::MAX, bytes_max) {
         return Ok(slice);

@@ -1,4 +1,5 @@
-//! Replicas of several brokers in one process, connected by sockets. In place of a quorum each test makes the images.
+//! Tests replicas of several brokers in one process, connected by sockets. Each test builds the
+//! images itself instead of running a quorum.
 
 mod node;
 mod relay;
@@ -23,7 +24,7 @@ fn a_follower_takes_over_its_leaders_log_byte_for_byte() {
     let image = cluster(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
-    // Small ones, and one that travels in a frame of its own.
+    // Small batches, and one that needs its own frame.
     for bytes in [10, 1_000, 200_000, 1] {
         let stored = nodes.run(leader.append(key(0), Acks::All, bytes));
         stored.unwrap();
@@ -101,7 +102,7 @@ fn what_a_deposed_leader_has_beyond_the_new_one_is_cut() {
     for _ in 0..4 {
         nodes.run(deposed.append(key(0), Acks::Leader, 20)).unwrap();
     }
-    // The quorum hears it no more, and it does not hear the quorum.
+    // The old leader is cut off from the quorum in both directions.
     let gone = peer(&image, deposed.id);
     image.apply(&Command::FenceBroker(gone)).unwrap();
     leader.carry_out(&image);
@@ -146,7 +147,7 @@ fn a_replica_that_is_taken_away_leaves_nothing_and_one_that_is_new_begins_where_
     assert_eq!(follower.shown(key(0)).view.log_start(), Offset::new(4));
 }
 
-/// Gives the topic so many replicas.
+/// Sets the topic's replication factor.
 fn replicate(image: &mut Image, replicas: u32) {
     let update = UpdateTopic {
         id: TOPIC,
@@ -164,7 +165,8 @@ fn a_thousand_idle_partitions_cost_no_messages() {
     let image = cluster(2, 2, 1_000);
     let nodes = Nodes::start(&image, 2);
     let (leader, _) = nodes.leader_and_follower(key(0));
-    // Until everything has been asked for. It would never be so little if partitions had a part in each message.
+    // Repeat until all initial fetches are sent. The traffic would never get this low if every
+    // partition were part of each message.
     let mut passed = u64::MAX;
     while 10_000 < passed {
         let before = leader.relay.bytes();
@@ -187,7 +189,7 @@ fn brokers_of_other_clusters_and_of_earlier_registrations_are_refused() {
     };
     for (cluster, peer, reason) in [
         (Uuid::from_u128(9).to_string(), own, "belongs to cluster"),
-        (node::CLUSTER.to_string(), stale, "present registration"),
+        (node::CLUSTER.to_string(), stale, "current registration"),
     ] {
         let refused = nodes.run(leader.say_hello(cluster, peer)).unwrap_err();
         assert!(refused.message().contains(reason), "{refused}");

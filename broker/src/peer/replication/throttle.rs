@@ -1,17 +1,18 @@
 //! Limits the rate at which this broker sends records to the new replicas of moves.
 //!
-//! Only the backlog counts: the records that the log held when the copy began. Later ones flow freely, so that a move also
-//! ends on a partition that grows faster than the limit.
+//! Only the backlog is throttled: the records that the log held when the copy started. Later
+//! records are not, so that a move completes even if its partition grows faster than the limit.
 
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::Image;
 use headwater_log::PartitionKey;
 use parking_lot::Mutex;
 
-/// Unused time that may be made up for. It covers the pause before a refused fetch is tried again.
+/// Maximum unused time that carries over as burst. It covers the delay before a throttled fetch is
+/// retried.
 const BURST_MS: u64 = 1_000;
 
-/// One budget for all followers of a broker.
+/// A rate limit shared by all followers of a broker.
 pub struct MoveThrottle {
     bytes_per_second: u64,
     /// Monotonic time at which all bytes sent so far are paid for, in microseconds.
@@ -19,7 +20,7 @@ pub struct MoveThrottle {
 }
 
 impl MoveThrottle {
-    /// A throttle with a full budget.
+    /// Creates a throttle with a full budget.
     pub fn new(bytes_per_second: u64) -> MoveThrottle {
         MoveThrottle {
             bytes_per_second: bytes_per_second.max(1),
@@ -27,7 +28,8 @@ impl MoveThrottle {
         }
     }
 
-    /// Whether a follower copies for a move. A partition below its minimum ISR needs every replica at once.
+    /// Whether the follower is copying for a move and is thus throttled. A partition below its
+    /// minimum ISR needs every replica urgently, and is exempt.
     pub(super) fn applies(image: &Image, key: PartitionKey, follower: BrokerId) -> bool {
         image.partition(key).is_some_and(|partition| {
             let is_writable = || {

@@ -1,4 +1,4 @@
-//! What brokers tell each other, to domain terms and back.
+//! Converts replication messages between wire and domain types.
 
 use headwater_core::replica::{Diverged, Fetch, Input, Records};
 use headwater_log::PartitionKey;
@@ -8,23 +8,21 @@ use uuid::Uuid;
 
 use crate::replication::fetches::Said;
 
-/// Why a message of another broker makes no sense.
+/// An invalid replication message.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum WireError {
-    /// A number or an id is none of ours.
+    /// A number or id is out of range.
     #[error("{0} is malformed")]
     Field(&'static str),
-    /// A batch does not verify.
+    /// A batch fails verification.
     #[error("records of partition {} of topic {}: {source}", key.index, key.topic)]
     Records {
-        /// Of which partition.
         key: PartitionKey,
-        /// What does not fit.
         source: RecordError,
     },
 }
 
-/// What a follower needs, as it is sent.
+/// Encodes a fetch update.
 pub(super) fn fetch(said: &Said) -> v1::ReplicateFetch {
     let Said { key, fetch, asks } = *said;
     v1::ReplicateFetch {
@@ -41,7 +39,7 @@ pub(super) fn fetch(said: &Said) -> v1::ReplicateFetch {
     }
 }
 
-/// What a follower needs, as it has come.
+/// Decodes a fetch update.
 pub(super) fn said(fetch: &v1::ReplicateFetch) -> Result<Said, WireError> {
     Ok(Said {
         key: key(&fetch.topic_id, fetch.partition)?,
@@ -58,7 +56,7 @@ pub(super) fn said(fetch: &v1::ReplicateFetch) -> Result<Said, WireError> {
     })
 }
 
-/// Where the logs part, as it is sent.
+/// Encodes the point where the logs diverge.
 pub(super) fn divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
     let number = |epoch: LeaderEpoch| epoch.0 as i32;
     v1::ReplicateDivergence {
@@ -71,16 +69,15 @@ pub(super) fn divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
     }
 }
 
-/// What a leader has answered.
+/// A leader's decoded response for one partition.
 pub(super) struct Answered {
     pub(super) key: PartitionKey,
-    /// For the replica.
     pub(super) input: Input,
-    /// The fetch has its answer; otherwise it still waits.
+    /// Whether this completes the fetch; otherwise the fetch is still pending.
     pub(super) is_last: bool,
 }
 
-/// An answer as it has come. Verifies the batches.
+/// Decodes a partition's response and verifies its batches.
 pub(super) fn answered(answer: v1::ReplicateAnswer) -> Result<Answered, WireError> {
     let key = key(&answer.topic_id, answer.partition)?;
     let leader_epoch = epoch(answer.leader_epoch)?;
@@ -90,7 +87,7 @@ pub(super) fn answered(answer: v1::ReplicateAnswer) -> Result<Answered, WireErro
             leader_epoch,
             from,
             last_epoch: divergence.last_epoch.map(epoch).transpose()?,
-            // The answer does not depend on the rest.
+            // The response does not depend on the remaining fields.
             stored_end: from,
             log_start: None,
             refused_truncation: None,

@@ -1,4 +1,4 @@
-//! Starts on a disk that is full.
+//! Tests startup on a full disk.
 
 use std::path::Path;
 
@@ -83,7 +83,8 @@ fn partition(broker: &Data) -> Arc<PartitionHandle> {
     broker.registry.get(key).unwrap()
 }
 
-/// What a power loss leaves of a broker that has stored so many records, with so much room beside it.
+/// Returns the disk of a broker that stored `records` records and then lost power, with
+/// `free_bytes` left.
 fn full_disk(records: u64, reserve: &str, free_bytes: u64) -> SimDisk {
     let disk = SimDisk::new(1);
     disk.set_capacity(ROOMY);
@@ -93,7 +94,7 @@ fn full_disk(records: u64, reserve: &str, free_bytes: u64) -> SimDisk {
         partition(&broker).append_one().unwrap();
     }
     let left = disk.crash(Survival::Nothing);
-    // Space that was only set aside does not outlive a simulated power loss.
+    // Space that was only preallocated does not survive a simulated power loss.
     let reserve = Path::new("reserve");
     left.put(reserve, &disk.read(reserve).unwrap());
     let space = left.space().unwrap();

@@ -1,4 +1,4 @@
-//! Heads: all that are ready go into one command.
+//! Commits all ready heads in one metadata command.
 
 use std::collections::HashMap;
 
@@ -16,7 +16,8 @@ use crate::clock::Clock;
 use crate::metadata::MetadataHandle;
 
 impl Driver {
-    /// Proposes the heads of all partitions whose manifests are there, if it is time and no command is under way.
+    /// Proposes the heads of all partitions whose manifests are written, if the commit interval has
+    /// passed and no command is in flight.
     pub(super) fn commit(&mut self) {
         let now_ms = self.parts.clock.now().monotonic_ms;
         if self.committing || self.proposals.is_empty() || now_ms < self.commit_at_ms {
@@ -36,7 +37,7 @@ impl Driver {
         });
     }
 
-    /// Tells the partitions what has become of their proposals.
+    /// Notifies the partitions of the results of their proposals.
     pub(super) fn committed(
         &mut self,
         proposals: &[Proposal],
@@ -56,7 +57,7 @@ impl Driver {
                 Err(why) => Some(why),
             };
             if let Some(why) = why {
-                tracing::warn!(partition = ?proposal.key, why, "a head was not committed");
+                tracing::warn!(partition = ?proposal.key, why = reason, "cannot commit a tier head");
             }
             let why = why.map(String::as_str);
             slot.partition.committed(why, now, rand::rng().random());

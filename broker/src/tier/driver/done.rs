@@ -1,4 +1,4 @@
-//! What follows from what has come back.
+//! Handles the results of completed jobs.
 
 use headwater_core::metadata::Command;
 use headwater_tier::TierError;
@@ -32,7 +32,7 @@ impl Driver {
                 self.end_write(job.key);
                 self.note(result.as_ref().err());
                 if let Some(slot) = self.slots.get_mut(&job.key)
-                    // What another leadership wrote is nobody's any more.
+                    // Ignore a manifest written under an earlier leader epoch.
                     && slot.partition.leader_epoch() == job.leader_epoch
                 {
                     let proposal = slot.partition.written(&job, result, now, jitter);
@@ -109,7 +109,7 @@ impl Driver {
         if let Some(error) = error
             && !self.parts.tier.state.gives_up(error)
         {
-            tracing::debug!(%error, "the tier did not do as asked");
+            tracing::debug!(%error, "a tier request failed");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What the driver keeps of a partition that this broker leads.
+//! The driver's state for a partition that this broker leads.
 
 use headwater_core::ids::{BrokerId, Revision};
 use headwater_core::metadata;
@@ -10,10 +10,10 @@ use crate::partition::shown::Published;
 
 pub(super) struct Slot {
     pub(super) partition: Partition,
-    /// Something has come back since the last plan.
+    /// Whether a job has completed since the last plan.
     pub(super) touched: bool,
     pub(super) look_at_ms: u64,
-    /// Settings as of the last plan.
+    /// The topic's revision at the last plan.
     pub(super) revision: Revision,
     pub(super) tiering: bool,
     pub(super) backlog: (u64, u64, Option<i64>),
@@ -33,7 +33,8 @@ impl Slot {
         }
     }
 
-    /// Whether the metadata have this broker for the partition's leader, under the same epoch.
+    /// Returns whether the metadata names this broker as the partition's leader, under the same
+    /// epoch.
     pub(super) fn is_led(&self, partition: &metadata::Partition, broker: BrokerId) -> bool {
         let epoch = self.partition.leader_epoch();
         (partition.leader, partition.leader_epoch) == (Some(broker), epoch)
@@ -69,7 +70,8 @@ pub(super) fn log_state(view: &TierView) -> LogState {
     }
 }
 
-/// Bytes, segments, and the time of the newest record of the oldest of them.
+/// Returns the upload backlog: its bytes, its segment count, and the latest append time of its
+/// oldest segment.
 pub(super) fn backlog(
     log: &LogState,
     head: Option<Head>,

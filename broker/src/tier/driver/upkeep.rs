@@ -1,4 +1,5 @@
-//! What is done besides: metadata for a restore, objects of deleted topics, and asking a store that is unwell.
+//! Background maintenance: uploads metadata for restores, deletes the objects of deleted topics,
+//! and probes a failing store.
 
 use std::sync::Arc;
 
@@ -28,7 +29,8 @@ impl Driver {
         let snapshot_ms = tier.settings.snapshot_interval.as_millis() as u64;
         let grace_ms = tier.settings.gc_grace.as_millis() as u64;
         self.look_around(now_ms);
-        // Two at once would do the same, and do each other no harm.
+        // The rest runs only on the quorum leader. Two brokers running it at once would do the same
+        // work, which is harmless.
         if !self.leadership.is_quorum_leader || !self.is_confirmed(now_ms) {
             return;
         }
@@ -56,8 +58,8 @@ impl Driver {
         }
     }
 
-    /// Looks who holds the objects, and who has taken them over, also where there is nothing to delete: people are to know,
-    /// and who looks seldom does not find the numbers of owners any more that are deleted.
+    /// Checks for holds and for a new owner, even if there is nothing to delete. Operators need to
+    /// see them, and infrequent checks could miss owner numbers that have since been deleted.
     fn look_around(&mut self, now_ms: u64) {
         if self.looking_for_holds || now_ms < self.look_for_holds_at_ms {
             return;
@@ -117,14 +119,14 @@ impl Driver {
         });
     }
 
-    /// Takes the objects over, in the name of this process.
+    /// Takes ownership of the objects for this process.
     pub(super) fn take_over(&self) -> impl Future<Output = Result<(), StoreError>> + Send + use<> {
         let (tier, own) = (self.parts.tier.clone(), self.own);
         async move { tier.take_over(own).await }
     }
 
-    /// A store that has not shown yet what it is, or is doubted, is asked to, and taken over; one that is unwell and that
-    /// nobody asks for anything is asked whether it is well again.
+    /// Probes and takes ownership of a store that is unverified or in doubt. Also checks whether a
+    /// failing store that gets no other requests has recovered.
     fn probe(&mut self) {
         let now = self.parts.clock.now();
         if self.probing || now.monotonic_ms < self.probe_at_ms {
@@ -134,7 +136,7 @@ impl Driver {
         let interval_ms = TIER_PROBE_INTERVAL.as_millis() as u64;
         let has_to_show = !tier.is_ready() || tier.state.is_doubted();
         let side = match has_to_show {
-            // It is another's.
+            // Another process or cluster owns the objects.
             true if tier.state.is_given_up() => return,
             true => None,
             false => match tier.state.failing_unasked(interval_ms as i64, now.wall_ms) {
@@ -173,13 +175,13 @@ async fn probe(
     Ok(())
 }
 
-/// How it goes shows in the state of the tier.
+/// Sends a test request. Its outcome is recorded in the tier's state.
 async fn ask(tier: &BrokerTier, side: Side) {
     let (store, cluster) = (tier.tier.store(), tier.tier.cluster());
     match side {
         Side::Read => drop(tier.tier.fenced_by(cluster).await),
         Side::Write => {
-            // Always the same key: were it not to be deleted there would still be one object and no more.
+            // Always use the same key, so that failed deletions leave at most one object.
             let key = keys::clock(cluster, Uuid::nil());
             drop(store.put_if_absent(&key, Bytes::new()).await);
             drop(store.delete(&key).await);
@@ -189,7 +191,8 @@ async fn ask(tier: &BrokerTier, side: Side) {
 }
 
 async fn write(tier: &BrokerTier, update: &Update, clock: &Clock) -> Result<(), TierError> {
-    // A restore takes the newest for the truth, and a store may take minutes for many topics.
+    // Check ownership before each write: a restore trusts the newest objects, and writing many
+    // topics can take minutes.
     let check = || tier.fence.check(&tier.tier, clock.now().monotonic_ms);
     for (topic, snapshot) in &update.topics {
         check().await?;

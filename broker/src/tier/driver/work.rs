@@ -1,4 +1,4 @@
-//! What the driver has done elsewhere, and how it comes back.
+//! Spawns the driver's background jobs and defines their results.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,21 +17,21 @@ use super::super::snapshots::Update;
 use super::Driver;
 use crate::partition::handle::PartitionHandle;
 
-/// How something went.
+/// The result of a background job.
 pub(super) enum Done {
     Upload(UploadJob, Result<Uploaded, TierError>),
     Write(CommitJob, Result<Head, TierError>),
     Retain(RetainJob, Result<Option<Offset>, TierError>),
     Sweep(SweepJob, Result<SweepReport, TierError>),
-    /// Those that were refused, and why; or why all were.
+    /// The rejected proposals with their reasons, or the error that failed all of them.
     Commit(Vec<Proposal>, Result<HashMap<PartitionKey, String>, String>),
     Delete(TopicId, Result<usize, TierError>),
     Snapshot(Update, Result<(), TierError>),
-    /// Replaced objects of a topic.
+    /// Deletion of a topic's superseded metadata objects.
     Trim(TopicId, Result<SweepReport, TierError>),
-    /// Who holds this cluster's objects.
+    /// The holds on this cluster's objects.
     Holds(Result<Vec<Hold>, TierError>),
-    /// Whether the store is well, and can be a tier's, shows in the state of the tier.
+    /// A probe has finished. Its outcome is recorded in the tier's state.
     Asked,
 }
 
@@ -57,11 +57,13 @@ impl Driver {
                         Err(error) => Err(error),
                         Ok(()) => {
                             let _permit = permits.acquire().await;
-                            // A copy on the same disk makes no room, and for a moment takes some.
+                            // A tier on the same disk frees no space, and its copy temporarily
+                            // needs more.
                             match tier.eager.then(|| storage.reserve(bytes)) {
                                 Some(None) => Err(not_now(
                                     &tier.url,
-                                    "the disk, which the tier shares with the log, has no room for a copy of the segment",
+                                    "the disk that the tier shares with the log has no free \
+                                     space for a copy of the segment",
                                 )),
                                 _room => tier.tier.upload(&job, &mut source).await,
                             }
@@ -106,7 +108,7 @@ impl Driver {
         });
     }
 
-    /// Whether something may be begun now.
+    /// Fails unless writes to the tier are allowed.
     fn ready(&self) -> Result<(), TierError> {
         let tier = &self.parts.tier;
         match tier.is_ready() {
@@ -138,7 +140,7 @@ fn not_now(url: &str, why: &str) -> TierError {
     TierError::Store(error)
 }
 
-/// Bytes of the segment that is to be uploaded.
+/// Returns the size of the segment to upload.
 fn segment_bytes(job: &UploadJob, view: &TierView) -> u64 {
     let segments = view.sealed.iter();
     let mut segments = segments.filter(|segment| segment.base_offset == job.base_offset);

@@ -1,4 +1,4 @@
-//! The clouds' object stores: S3, Google Cloud Storage, Azure Blob Storage.
+//! Cloud object stores: S3, Google Cloud Storage and Azure Blob Storage.
 
 mod answer;
 mod http;
@@ -12,13 +12,13 @@ use opendal::{Operator, services};
 use super::credentials::Credentials;
 use super::url::StoreUrl;
 
-/// An operator for the place, without layers. Its errors have a [`headwater_tier::store::Verdict`] for their source where
-/// they are about the store and not about an object.
+/// Builds an opendal operator without layers. Errors that concern the store itself, and not an
+/// object, have a [`headwater_tier::store::Verdict`] as their source.
 pub(super) fn operator(
     place: &StoreUrl,
     credentials: Option<&Credentials>,
 ) -> anyhow::Result<Operator> {
-    // Whoever gives credentials is asked by an encrypted address, whatever the store has.
+    // Credential providers use TLS even if the store's endpoint does not.
     let encrypted = credentials.is_none() || !address(place).starts_with("http://");
     let http = http::transport(encrypted)?;
     Ok(match place {
@@ -34,7 +34,7 @@ pub(super) fn operator(
                 .bucket(bucket)
                 .root(prefix)
                 .region(&region)
-                // The store refuses what was damaged on the way.
+                // Lets the store reject data that was corrupted in transit.
                 .checksum_algorithm("crc32c")
                 .skip_signature();
             if let Some(endpoint) = endpoint.clone().or_else(|| endpoint_in_china(&region)) {
@@ -89,14 +89,14 @@ pub(super) fn operator(
     })
 }
 
-/// The proxy through which the store is reached, as the environment has it; without user and password.
+/// Returns the proxy that the environment configures for the store, without user and password.
 pub(super) fn proxy(place: &StoreUrl) -> Option<String> {
     let address = address(place).parse().ok()?;
     let proxy = Matcher::from_system().intercept(&address)?;
     Some(proxy.uri().to_string())
 }
 
-/// Where the store is asked, or a neighbour of that.
+/// Returns the store's endpoint, or a representative host of the same service.
 fn address(place: &StoreUrl) -> &str {
     match place {
         StoreUrl::Fs { .. } | StoreUrl::Memory => "",
@@ -113,7 +113,7 @@ fn address(place: &StoreUrl) -> &str {
 fn region_of(bucket: &str, given: Option<&str>, has_endpoint: bool) -> anyhow::Result<String> {
     let from_environment =
         || std::env::var("AWS_REGION").or_else(|_| std::env::var("AWS_DEFAULT_REGION"));
-    // Servers other than Amazon's take any region, most of them this one.
+    // S3-compatible servers accept any region, and most default to this one.
     let of_endpoint = || has_endpoint.then(|| "us-east-1".to_owned());
     given
         .map(str::to_owned)
@@ -124,7 +124,7 @@ fn region_of(bucket: &str, given: Option<&str>, has_endpoint: bool) -> anyhow::R
         })
 }
 
-/// Amazon's regions there have a domain of their own, which opendal does not know.
+/// Amazon's regions in China have their own domain, which opendal does not know.
 fn endpoint_in_china(region: &str) -> Option<String> {
     let endpoint = || format!("https://s3.{region}.amazonaws.com.cn");
     region.starts_with("cn-").then(endpoint)
@@ -164,7 +164,7 @@ mod tests {
     #[test]
     fn the_account_of_azure_may_stand_in_the_address_alone() {
         let place = StoreUrl::parse("azblob://c/p?endpoint=https://acme.blob.core.windows.net");
-        // Before that counts what the environment says.
+        // The environment variable takes precedence.
         if std::env::var_os("AZURE_STORAGE_ACCOUNT_NAME").is_none() {
             let account = account_of(&place.unwrap(), None);
             assert_eq!(account.as_deref(), Some("acme"));

@@ -1,4 +1,4 @@
-//! Credentials in files, one value in each, as a Kubernetes Secret is mounted.
+//! Credentials stored as one file per value, as in a mounted Kubernetes Secret.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -8,15 +8,15 @@ use anyhow::{Context as _, bail, ensure};
 
 use super::url::StoreUrl;
 
-/// No file here is longer; the credentials of Google are some 2,500 bytes.
+/// Maximum size of a credential file. Google's are about 2,500 bytes.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 
-/// What the files hold. Never to be printed, so it has no `Debug`.
+/// The contents of the credential files. Has no `Debug`, so that it is never printed.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Credentials(BTreeMap<&'static str, String>);
 
 impl Credentials {
-    /// Reads the files that the store at this place takes; others may be there too.
+    /// Reads the files that this kind of store needs, and ignores any others.
     pub(super) fn read(dir: &Path, place: &StoreUrl) -> anyhow::Result<Credentials> {
         let (needed, more): (&[&'static str], &[&'static str]) = match place {
             StoreUrl::S3 { .. } => (&["access_key_id", "secret_access_key"], &["session_token"]),
@@ -50,35 +50,35 @@ impl Credentials {
         Ok(credentials)
     }
 
-    /// A value that must be there.
+    /// Returns a required value.
     pub(super) fn get(&self, name: &'static str) -> anyhow::Result<&str> {
         self.find(name)
             .with_context(|| format!("tier.credentials_dir holds no {name}"))
     }
 
-    /// A value that may be there.
+    /// Returns an optional value.
     pub(super) fn find(&self, name: &'static str) -> Option<&str> {
         let value = self.0.get(name).map(String::as_str);
         value.filter(|value| !value.is_empty())
     }
 
-    /// Google's file, if it is one.
+    /// Returns Google's credential file, after checking its format.
     pub(super) fn google_json(&self) -> anyhow::Result<&str> {
         let json = self.get("credential.json")?;
-        // What serde_json says quotes nothing of the text.
+        // serde_json's error does not quote the input, so it leaks no secret.
         let value: serde_json::Value = serde_json::from_str(json)
             .context("tier.credentials_dir: credential.json is not JSON")?;
         if value.get("type").is_none_or(|kind| !kind.is_string()) {
             bail!(
-                "tier.credentials_dir: credential.json has no \"type\"; put the file there that Google gives for a \
-                 service account"
+                "tier.credentials_dir: credential.json has no \"type\"; use the key file of a \
+                 Google service account"
             );
         }
         Ok(json)
     }
 }
 
-/// Where the credentials of a store are looked for, in the words of an error.
+/// Describes where the credentials are looked up, for error messages.
 pub(super) fn places(place: &StoreUrl, dir: Option<&Path>) -> String {
     if let Some(dir) = dir {
         return format!("the files of tier.credentials_dir, {}", dir.display());
@@ -92,14 +92,14 @@ pub(super) fn places(place: &StoreUrl, dir: Option<&Path>) -> String {
         StoreUrl::Fs { .. } | StoreUrl::Memory => "nothing",
     };
     format!(
-        "the broker's environment ({variables}), then with the role of the pod (as it was when the pod was made) or of the \
-         machine; tier.credentials_dir is not set"
+        "the broker's environment ({variables}), then the role of the pod (as of its creation) \
+         or of the machine; tier.credentials_dir is not set"
     )
 }
 
 fn read(file: &Path) -> io::Result<String> {
     if FILE_BYTES_MAX < std::fs::metadata(file)?.len() {
-        return Err(io::Error::other("it is too long for a credential"));
+        return Err(io::Error::other("the file is too large for a credential"));
     }
     let text = std::fs::read_to_string(file)?;
     Ok(text.trim().to_owned())

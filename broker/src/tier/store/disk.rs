@@ -10,11 +10,11 @@ use headwater_tier::store::{FsHost, FsStore, StoreError, StoreErrorKind};
 use tokio::runtime::Handle;
 use uuid::Uuid;
 
-/// Opens it, and makes it if it is absent. Blocking; within a runtime.
+/// Opens the directory, creating it if absent. Blocking; must be called within a runtime.
 pub(super) fn open(dir: &Path) -> Result<FsStore, StoreError> {
     let disk = OsDisk::open_shared(dir).map_err(|error| {
         let mut told = StoreError::of_disk("open the directory", &dir.to_string_lossy(), &error);
-        // Said of an object this would be about that object alone.
+        // These kinds describe a single object, but here the whole store is unusable.
         if matches!(told.kind, StoreErrorKind::NotFound | StoreErrorKind::Exists) {
             told.kind = StoreErrorKind::NoStore;
         }
@@ -32,7 +32,7 @@ pub(super) fn open(dir: &Path) -> Result<FsStore, StoreError> {
     ))
 }
 
-/// Runs the file store's work on the runtime's threads for work that blocks.
+/// Runs the file store's work on the runtime's blocking threads.
 struct Host {
     runtime: Handle,
     root: PathBuf,

@@ -1,4 +1,4 @@
-//! A store that does so much at once and no more, and counts what it does.
+//! A store wrapper that limits concurrency and records metrics.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,14 +11,13 @@ use tokio::sync::Semaphore;
 
 use super::{StoreMetrics, StoreOptions};
 
-/// A store with bounds and numbers around it.
 pub(super) struct Metered {
     store: Arc<dyn Store>,
     reads: Gate,
     writes: Gate,
 }
 
-/// Lets a number of calls through at once, and counts them.
+/// Limits the number of concurrent calls and records their metrics.
 #[derive(Clone)]
 struct Gate {
     places: Arc<Semaphore>,
@@ -44,13 +43,13 @@ impl Metered {
 }
 
 impl Gate {
-    /// The wait for a place is not counted as time of the store's.
+    /// Runs a call under a permit. The wait for the permit is not counted in its latency.
     async fn pass<T>(
         &self,
         operation: &'static str,
         call: impl Future<Output = Result<T, StoreError>>,
     ) -> Result<T, StoreError> {
-        // Fails only if it is closed, which it never is.
+        // Fails only if the semaphore is closed, which never happens.
         let _place = self.places.acquire().await;
         let started = Instant::now();
         let result = call.await;
@@ -136,7 +135,7 @@ mod tests {
 
     use super::*;
 
-    /// A store that knows how much was asked of it at once.
+    /// A mock store that records its peak concurrency.
     #[derive(Clone, Default)]
     struct Busy {
         reads: Arc<Load>,
@@ -150,7 +149,7 @@ mod tests {
     }
 
     impl Load {
-        /// Stays for a while, so that whoever may come in besides does.
+        /// Yields a few times, so that other admitted calls overlap with this one.
         async fn call<T>(&self, answer: T) -> Result<T, StoreError> {
             let now = self.now.fetch_add(1, Ordering::Relaxed) + 1;
             self.most.fetch_max(now, Ordering::Relaxed);
@@ -264,7 +263,7 @@ mod tests {
         let store = bounded(&busy, 1, 1);
         let _place = store.writes.places.acquire().await.unwrap();
         tokio::select! {
-            () = write_a_lot(&store) => panic!("there was no place"),
+            () = write_a_lot(&store) => panic!("no write permit was free"),
             () = read_a_lot(&store) => {}
         }
     }

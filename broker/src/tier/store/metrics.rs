@@ -1,4 +1,4 @@
-//! Numbers about the tier's store.
+//! Metrics of the tier's object store.
 
 use std::time::Duration;
 
@@ -20,18 +20,15 @@ struct ErrorLabels {
     reason: &'static str,
 }
 
-/// Numbers about the tier's store; cheap handles that share their values when cloned. One call of the store's trait
-/// counts once, however many requests and attempts it takes.
+/// Metrics of the tier's object store. Clones are cheap and share their values. Each `Store` call
+/// counts once, however many requests and retries it takes.
 #[derive(Clone, Debug)]
 pub struct StoreMetrics {
     requests: Family<OperationLabel, Counter>,
     errors: Family<ErrorLabels, Counter>,
     request_seconds: Family<OperationLabel, Histogram>,
-    /// Bytes handed to the store.
     pub(super) sent_bytes: Counter,
-    /// Bytes read from the store.
     pub(super) received_bytes: Counter,
-    /// Attempts after the first.
     pub(super) retries: Counter,
 }
 
@@ -49,7 +46,7 @@ impl Default for StoreMetrics {
 }
 
 impl StoreMetrics {
-    /// Registers the numbers with the registry of this broker, whose prefix is `headwater`.
+    /// Registers the metrics in the broker's registry, whose prefix is `headwater`.
     pub fn register(&self, ours: &mut Registry) {
         ours.register(
             "tier_requests",
@@ -106,7 +103,7 @@ impl StoreMetrics {
     }
 }
 
-/// 1 ms to 262 s: from a file in the page cache to a big part over a slow line, tried again.
+/// Buckets from 1 ms to 262 s: from a cached file to a large part retried over a slow link.
 fn latency_histogram() -> Histogram {
     Histogram::new(exponential_buckets(0.001, 4.0, 10))
 }

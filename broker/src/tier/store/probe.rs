@@ -1,4 +1,4 @@
-//! What is asked of a store before anything is entrusted to it.
+//! Capability probes that a store must pass before the tier writes data to it.
 
 use bytes::Bytes;
 use headwater_tier::keys;
@@ -7,14 +7,14 @@ use uuid::Uuid;
 
 use super::PART_BYTES;
 
-/// Checks that the store takes an object, refuses to take its key a second time, and reads, lists and deletes it; and that
-/// it knows an object that is absent from one that is denied. The object is one of `cluster`'s that sweeps delete, should
-/// this broker stop before it does.
+/// Checks that the store can write, read, list and delete an object, rejects a second write of the
+/// same key, and reports a missing object as not found instead of denied. The test object is under
+/// `cluster`'s prefix, so garbage collection deletes it if the broker stops first.
 pub async fn probe(store: &dyn Store, cluster: Uuid) -> Result<(), StoreError> {
     let key = keys::clock(cluster, Uuid::new_v4());
     let first = Bytes::from(format!("first {key}"));
     match store.put_if_absent(&key, first.clone()).await {
-        // An attempt whose answer was lost has put it.
+        // An earlier attempt succeeded, but its response was lost.
         Err(error) if error.kind == StoreErrorKind::Exists => {}
         put => put?,
     }
@@ -56,7 +56,7 @@ async fn check(
         ));
     }
     store.list(key, None, 1).await?;
-    // Most often absent, and looked for before each commit.
+    // The fence is usually absent, and is checked before each commit.
     match store.read(&keys::fence(cluster), 0..1).await {
         Err(error) if error.kind == StoreErrorKind::NotFound => Ok(()),
         Err(mut error) if error.kind == StoreErrorKind::Denied => {
@@ -69,7 +69,7 @@ async fn check(
     }
 }
 
-/// Checks that the store takes an object in parts, as it gets every full segment.
+/// Checks that the store supports multipart uploads, which every full segment needs.
 pub async fn probe_parts(store: &dyn Store, cluster: Uuid) -> Result<(), StoreError> {
     let key = keys::clock(cluster, Uuid::new_v4());
     let mut writer = store.create(&key).await?;

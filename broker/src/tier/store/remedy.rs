@@ -1,8 +1,8 @@
-//! What to do about a store that does not do as asked.
+//! Remedies for store errors.
 
 use headwater_tier::store::{StoreError, StoreErrorKind};
 
-/// What is wrong with the store, what to do, and its own words.
+/// Formats an error as its cause, the remedy, and the store's own message.
 pub fn explained(error: &StoreError) -> String {
     let remedy = match error.kind {
         StoreErrorKind::Denied => {

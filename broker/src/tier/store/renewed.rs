@@ -1,5 +1,6 @@
-//! A store that is opened as soon as it can be, and anew when its credentials change. While it cannot be, as before a
-//! Kubernetes Secret is made or a file system is mounted, every call is told why, and nothing else is disturbed.
+//! A store that is opened as soon as possible, and reopened when its credentials change. While it
+//! cannot be opened, for example before a Kubernetes Secret exists or a file system is mounted,
+//! every call returns the reason and the rest of the broker is unaffected.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -18,16 +19,16 @@ use super::credentials::{Credentials, places};
 use super::url::StoreUrl;
 use super::{StoreMetrics, StoreOptions, clouds, disk, operator};
 
-/// A store that follows what it depends on.
+/// A store that is opened lazily and reloads its credentials.
 pub(super) struct Renewed {
-    /// `None` until it could be opened.
+    /// `None` until the store has been opened.
     store: ArcSwapOption<Arc<dyn Store>>,
-    /// Set when it was first tried. Whoever comes before waits for that.
+    /// Set after the first attempt to open. Earlier callers wait for that attempt.
     tried: OnceCell<()>,
     source: Arc<Source>,
 }
 
-/// All that is needed to open the store.
+/// The configuration and state needed to open the store.
 struct Source {
     place: StoreUrl,
     data_dir: PathBuf,
@@ -35,19 +36,19 @@ struct Source {
     credentials_dir: Option<PathBuf>,
     options: StoreOptions,
     metrics: StoreMetrics,
-    /// Where the credentials come from, for people.
+    /// Describes the credential sources, for error messages.
     credentials_from: String,
-    /// The proxy on the way to the store, if there is one.
+    /// The HTTP proxy for the store, if any.
     proxy: Option<String>,
     known: Mutex<Known>,
 }
 
 struct Known {
     credentials: Option<Credentials>,
-    /// Why there is no store.
+    /// The error of the last failed attempt to open.
     missing: StoreError,
     looked_at: Instant,
-    /// Since then a call was denied.
+    /// Whether a call was denied since the last check.
     was_denied: bool,
 }
 
@@ -88,7 +89,7 @@ impl Renewed {
         }
     }
 
-    /// The store as of now. What is under way keeps the one that it began with.
+    /// Returns the current store. Calls in flight keep the one they started with.
     async fn current(
         &self,
         action: &'static str,
@@ -120,12 +121,12 @@ impl Source {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether it is time to look for a change. Says so to one caller only.
+    /// Returns whether a check for changes is due. Returns true to only one caller.
     fn is_due(&self, is_open: bool) -> bool {
         let mut known = self.known();
         let is_time = self.options.credentials_interval <= known.looked_at.elapsed();
         let due = match &self.credentials_dir {
-            // Files cost nothing to look at, and may have changed just now.
+            // Checking files is cheap, and they may have just changed.
             Some(_) => is_time || known.was_denied,
             None => is_time && (known.was_denied || !is_open),
         };
@@ -136,8 +137,8 @@ impl Source {
         due
     }
 
-    /// The store anew, unless it is open with the credentials that are there. Half of them may be others: the other half is
-    /// seen next time.
+    /// Opens the store, unless it is already open with the current credentials. If the files are
+    /// read in the middle of an update, the next check picks up the rest.
     fn open(&self, is_open: bool) -> Option<Arc<dyn Store>> {
         let denied = |error: anyhow::Error| self.failed(StoreErrorKind::Denied, &error);
         let credentials = self.credentials_dir.as_deref();
@@ -159,7 +160,7 @@ impl Source {
                 Some(store)
             }
             Err(error) if is_open => {
-                tracing::warn!(%error, "the tier keeps its former credentials");
+                tracing::warn!(%error, "cannot reload the tier's credentials; keeping the previous ones");
                 None
             }
             Err(error) => {
@@ -187,13 +188,13 @@ impl Source {
         StoreError::new(kind, "open", "", format!("{error:#}"))
     }
 
-    /// Adds what the store cannot know: where its credentials were looked for, and what stands between.
+    /// Adds context that the store lacks to an error: the credential sources and the proxy.
     fn note<T>(&self, result: Result<T, StoreError>) -> Result<T, StoreError> {
         result.map_err(|mut error| {
             match (error.kind, &self.proxy) {
                 (StoreErrorKind::Denied, _) => {
                     let from = &self.credentials_from;
-                    error.detail += &format!("; credentials are looked for in {from}");
+                    error.detail += &format!("; credentials are looked up in {from}");
                     self.known().was_denied = true;
                 }
                 (StoreErrorKind::Unavailable | StoreErrorKind::NoStore, Some(proxy)) => {
@@ -228,7 +229,7 @@ impl Store for Renewed {
     }
 
     async fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {
-        let store = self.current("look at", key).await?;
+        let store = self.current("stat", key).await?;
         self.source.note(store.stat(key).await)
     }
 
@@ -253,7 +254,7 @@ impl Store for Renewed {
     }
 }
 
-/// Goes on with the credentials that it began with.
+/// Keeps using the credentials it was created with.
 struct RenewedWriter {
     writer: Box<dyn ObjectWriter>,
     source: Arc<Source>,

@@ -1,4 +1,4 @@
-//! Opening stores: what is refused, and what the file store and memory do as a whole.
+//! Tests of opening stores: rejected configurations, and the file and memory stores as a whole.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -19,7 +19,8 @@ fn open_in(dir: &TempDir, url: &str) -> anyhow::Result<Arc<dyn Store>> {
     open(url, None, dir.path(), &StoreOptions::default(), &metrics)
 }
 
-/// A store with these files of credentials says so to whatever it is asked, until there is what it lacks.
+/// Asserts that a store with these credential files fails a call with `kind` and a detail
+/// containing `part`, without leaking a secret.
 async fn refused(url: &str, files: &[(&str, &str)], kind: StoreErrorKind, part: &str) {
     let dir = tempfile::tempdir().unwrap();
     for (name, value) in files {
@@ -81,7 +82,7 @@ fn a_tier_shares_the_disk_if_it_is_a_directory_of_the_same_file_system() {
     assert!(shares("fs:"), "a folder of the data directory");
     let beside = tempfile::tempdir_in(dir.path()).unwrap();
     assert!(shares(&format!("fs://{}", beside.path().display())));
-    // Of the kernel's own, which is on no disk.
+    // A kernel file system that is not on any disk.
     assert!(!shares("fs:///proc"));
     let missing = dir.path().join("missing/tier");
     assert!(shares(&format!("fs://{}", missing.display())));
@@ -179,7 +180,7 @@ async fn calls_bytes_and_errors_are_counted() {
     }
 }
 
-/// A store that takes a key twice.
+/// A store that overwrites existing keys.
 struct Careless(Arc<dyn Store>);
 
 #[async_trait::async_trait]
@@ -245,12 +246,12 @@ async fn a_directory_without_hard_links_is_refused_with_the_reason() {
     let error = probe(&store, Uuid::nil()).await.unwrap_err();
     assert!(error.is_lasting(), "{error}");
     let error = explained(&error);
-    assert!(error.contains("makes no hard links"), "{error}");
+    assert!(error.contains("does not support hard links"), "{error}");
     assert!(!error.contains("credentials"), "{error}");
     probe(&store, Uuid::nil()).await.unwrap();
 }
 
-/// A store that does not answer what it is asked for an object.
+/// A store whose reads hang.
 struct Silent(Arc<dyn Store>);
 
 #[async_trait::async_trait]
@@ -311,7 +312,7 @@ async fn a_store_that_is_not_there_is_told_with_what_to_check() {
         ..StoreOptions::default()
     };
     let metrics = StoreMetrics::default();
-    // Hangs up on everybody.
+    // Closes every connection immediately.
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!(
         "s3://b/p?endpoint=http://{}",

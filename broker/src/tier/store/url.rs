@@ -1,4 +1,4 @@
-//! `tier.url`: which store, and where in it.
+//! Parses `tier.url`, which selects the store and the location within it.
 
 use std::path::PathBuf;
 
@@ -6,21 +6,21 @@ use anyhow::{anyhow, bail, ensure};
 use headwater_settings::expand_home;
 use url::{Position, Url, form_urlencoded};
 
-const FORMS: &str = "fs: (the folder tier of the data directory), fs:///PATH, memory:, \
+const FORMS: &str = "fs: (the tier directory inside the data directory), fs:///PATH, memory:, \
      s3://BUCKET/PREFIX?region=R&endpoint=URL, gcs://BUCKET/PREFIX?endpoint=URL, \
      azblob://CONTAINER/PREFIX?account=NAME&endpoint=URL";
 
-/// As long as the field `prefix` of a Cluster may be.
+/// Same limit as the `prefix` field of a `Cluster`.
 const PREFIX_BYTES_MAX: usize = 256;
 
-/// A place for objects.
+/// The location of an object store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum StoreUrl {
-    /// A directory; `None` is the one within the data directory.
+    /// A directory; `None` is the default one inside the data directory.
     Fs { dir: Option<PathBuf> },
     /// This process's memory, for tests.
     Memory,
-    /// Amazon S3 and what speaks like it.
+    /// Amazon S3 or a compatible store.
     S3 {
         bucket: String,
         prefix: String,
@@ -43,7 +43,8 @@ pub(super) enum StoreUrl {
 }
 
 impl StoreUrl {
-    /// Reads the setting. Errors name the setting, what was given (without secrets) and what may be.
+    /// Parses the setting. Errors contain the setting's name, the redacted value and the allowed
+    /// forms.
     pub(super) fn parse(url: &str) -> anyhow::Result<StoreUrl> {
         let given = redacted(url);
         let Some((scheme, rest)) = url.split_once(':') else {
@@ -62,8 +63,8 @@ impl StoreUrl {
                 let dir = expand_home(path).map_err(|why| anyhow!("tier.url: {given} {why}"))?;
                 ensure!(
                     dir.is_absolute() && !path.contains(['?', '#']),
-                    "tier.url: {given} is not an absolute path; write fs:///PATH, or fs: for the folder tier of the \
-                     data directory"
+                    "tier.url: {given} is not an absolute path; write fs:///PATH, or fs: for \
+                     the tier directory inside the data directory"
                 );
                 Ok(StoreUrl::Fs { dir: Some(dir) })
             }
@@ -74,7 +75,7 @@ impl StoreUrl {
     }
 }
 
-/// What a URL of an object store is made of.
+/// The components of a cloud store URL.
 #[derive(Default)]
 struct Parts {
     bucket: String,
@@ -90,8 +91,8 @@ impl Parts {
         let location = text.split_once('?').map_or(text, |(location, _)| location);
         ensure!(
             !location.contains('@') && location.matches(':').count() == 1,
-            "tier.url: {given} holds a user, a password or a port; credentials go into files in \
-             tier.credentials_dir, a server into ?endpoint="
+            "tier.url: {given} contains a user, a password or a port; put credentials in files \
+             in tier.credentials_dir, and a server in ?endpoint="
         );
         let url = Url::parse(text).ok();
         let bucket = url
@@ -111,8 +112,8 @@ impl Parts {
             is_verbatim
                 && prefix.len() <= PREFIX_BYTES_MAX
                 && (prefix.is_empty() || prefix.split('/').all(is_name)),
-            "tier.url: the prefix of {given} is not made of at most {PREFIX_BYTES_MAX} letters, digits, '-', '_' and '.', \
-             in folders"
+            "tier.url: the prefix of {given} must be at most {PREFIX_BYTES_MAX} letters, \
+             digits, '-', '_' and '.', in segments separated by '/'"
         );
         ensure!(
             url.fragment().is_none(),
@@ -139,7 +140,7 @@ impl Parts {
         );
         ensure!(
             !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()),
-            "tier.url: {name} of {given} has no value that can be read; write {name}=..."
+            "tier.url: {name} of {given} has no valid value; write {name}=..."
         );
         if name == "endpoint" {
             let place = ["http://", "https://"]
@@ -153,7 +154,7 @@ impl Parts {
         } else {
             ensure!(
                 value.bytes().all(is_plain),
-                "tier.url: {name} of {given} holds more than letters, digits, '-', '_' and '.'"
+                "tier.url: {name} of {given} may only contain letters, digits, '-', '_' and '.'"
             );
         }
         let field = match name {
@@ -218,8 +219,8 @@ fn query_pairs(query: &str) -> Vec<(String, String)> {
         .collect()
 }
 
-/// The URL for people: without user and password, and without the values of parameters that are not known, should
-/// somebody have put a credential there.
+/// Returns the URL for display. Masks the user, the password and the values of unknown parameters,
+/// which could be credentials.
 pub fn redacted(url: &str) -> String {
     let (scheme, rest) = url.split_once(':').unwrap_or((url, ""));
     let (place, query) = match rest.split_once('?') {
@@ -254,7 +255,7 @@ pub fn redacted(url: &str) -> String {
     shown
 }
 
-/// `//user:password@host/path` without what is before the last `@`.
+/// Masks everything before the last `@` in `//user:password@host/path`.
 fn without_user(place: &str) -> String {
     match place.rsplit_once('@') {
         None => place.to_owned(),

@@ -218,7 +218,7 @@ async fn records_of_a_compacted_topic_are_not_deleted() {
         let topic = with_config(new_topic(name), "cleanup.policy", Some(policy));
         assert_eq!(create(&mut kafka, topic).await, None);
         harness.produce(name, 0, &["tea"]).await;
-        // The last entry for a partition counts.
+        // The last entry for a partition wins.
         let partitions =
             [7, -1].map(|offset| DeleteRecordsPartition::default().with_offset(offset));
         let topic = DeleteRecordsTopic::default()

@@ -221,7 +221,7 @@ async fn highly_compressible_batches_are_accepted_and_found_by_time() {
     for codec in CODECS {
         let topic = codec.to_string();
         harness.create(&topic, 1).await;
-        // Streamed, on a thread, and on the runtime.
+        // Validated by streaming, on a blocking thread, and on the runtime, respectively.
         let sent = [18 << 20, 1 << 20, 1 << 10].map(|bytes| zeros(codec, bytes).bytes().clone());
         assert_eq!(
             produce(&mut kafka, &topic, &sent).await,

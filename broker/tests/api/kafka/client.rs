@@ -1,4 +1,4 @@
-//! A Kafka client of a few lines.
+//! A minimal Kafka client.
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
@@ -29,7 +29,7 @@ impl Client {
         }
     }
 
-    /// Sends a request and does not wait.
+    /// Sends a request without waiting for the response, and returns its correlation id.
     pub(super) async fn send<R: Request>(&mut self, version: i16, request: &R) -> i32 {
         let api = ApiKey::try_from(R::KEY).unwrap();
         let id = self.next_id;
@@ -49,7 +49,7 @@ impl Client {
         id
     }
 
-    /// The next answer, which must be that to `id`.
+    /// Receives the next response, which must have the correlation id `id`.
     pub(super) async fn answer<R: Request>(&mut self, version: i16, id: i32) -> R::Response {
         let api = ApiKey::try_from(R::KEY).unwrap();
         let length = self.stream.read_i32().await.unwrap();
@@ -73,7 +73,7 @@ impl Client {
     }
 }
 
-/// Sends batches to partition 0, all before the first is answered. The code and the offset of each.
+/// Pipelines batches to partition 0, and returns the error code and offset of each.
 pub(in super::super) async fn produce(
     client: &mut Client,
     topic: &str,

@@ -1,4 +1,4 @@
-//! Refused admin requests get the error codes that Kafka gives.
+//! Rejected admin requests get the same error codes as in Kafka.
 
 use kafka_protocol::messages::create_partitions_request::CreatePartitionsTopic;
 use kafka_protocol::messages::delete_records_request::{
@@ -22,7 +22,7 @@ const INVALID_PARTITIONS: i16 = 37;
 const INVALID_REPLICATION_FACTOR: i16 = 38;
 const GROUP_ID_NOT_FOUND: i16 = 69;
 
-/// Applications tell by this code that another instance has added the partitions first.
+/// Applications rely on this code to detect that another instance has added the partitions first.
 #[tokio::test]
 async fn a_partition_count_that_adds_nothing_is_invalid_partitions() {
     let (mut harness, mut kafka) = start(&[]).await;
@@ -116,13 +116,13 @@ pub(super) fn join(group: &GroupId) -> JoinGroupRequest {
         .with_protocols(vec![protocol])
 }
 
-/// Java's consumer throws at any code that is not the coordinator's.
+/// Java's consumer throws on any code that is not a coordinator error.
 #[tokio::test]
 async fn a_member_that_waits_at_a_stopping_broker_looks_for_another_coordinator() {
     let (harness, mut first) = start(&[("groups.first_rebalance_delay", "0s")]).await;
     let group = GroupId("workers".into());
     assert_eq!(first.ask(3, &join(&group)).await.error_code, 0);
-    // It waits for the first one to join again.
+    // The second member waits for the first to rejoin.
     let mut second = Client::connect(&harness).await;
     let id = second.send(3, &join(&group)).await;
     let describe = DescribeGroupsRequest::default().with_groups(vec![group]);

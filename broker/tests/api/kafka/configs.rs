@@ -126,7 +126,7 @@ async fn describe(kafka: &mut Client, kind: i8, name: &str) -> DescribeConfigsRe
     kafka.ask(4, &request).await.results.remove(0)
 }
 
-/// The settings whose source is the topic, as `key=value`.
+/// Returns the topic's overrides as `key=value`.
 pub(super) async fn own(kafka: &mut Client, topic: &str) -> Vec<String> {
     let configs = describe(kafka, TOPIC, topic).await.configs.into_iter();
     let own = configs.filter(|config| config.config_source == 1);
@@ -134,7 +134,7 @@ pub(super) async fn own(kafka: &mut Client, topic: &str) -> Vec<String> {
         .collect()
 }
 
-/// Value, source, type and synonyms.
+/// Formats a setting's value, source, type and synonyms.
 fn summary(described: &DescribeConfigsResult, key: &str) -> String {
     let is_key = |config: &&DescribeConfigsResourceResult| &*config.name == key;
     let config = described.configs.iter().find(is_key).expect(key);
@@ -369,7 +369,7 @@ async fn concurrent_appends_through_all_brokers_all_count() {
         0
     );
     assert_eq!(own(&mut kafka, "t").await[0].split(',').count(), 10);
-    // Behind one address, the only broker is number 0.
+    // In proxy mode, the only broker has id 0.
     let described = describe(&mut kafka, BROKER, "0").await;
     assert!(summary(&described, "min.insync.replicas").starts_with("2 "));
 }

@@ -1,4 +1,5 @@
-//! Consumers validate their positions by leader epoch. An undefined answer makes them reset, and skip records.
+//! Consumers validate their positions by leader epoch. An undefined result makes them reset and
+//! skip records.
 
 use kafka_protocol::messages::OffsetForLeaderEpochRequest;
 use kafka_protocol::messages::offset_for_leader_epoch_request::{
@@ -7,7 +8,7 @@ use kafka_protocol::messages::offset_for_leader_epoch_request::{
 
 use super::*;
 
-/// The answers for epochs 0 to 4.
+/// Returns the results for epochs 0 to 4.
 async fn epoch_ends(harness: &Harness) -> Vec<(i32, i64)> {
     let partitions =
         (0..5).map(|epoch| OffsetForLeaderPartition::default().with_leader_epoch(epoch));
@@ -26,7 +27,7 @@ async fn every_epoch_that_has_begun_has_an_end_though_it_has_no_records() {
     let (mut harness, _) = start(&[]).await;
     harness.create("t", 1).await;
     assert_eq!(epoch_ends(&harness).await[..2], [(0, 0), UNDEFINED]);
-    // Each start begins an epoch.
+    // Each restart starts a new epoch.
     let mut harness = harness.restart(&[LISTEN]).await;
     harness.produce("t", 0, &["a", "b"]).await;
     let harness = harness.restart(&[LISTEN]).await.restart(&[LISTEN]).await;

@@ -1,4 +1,4 @@
-//! Frames that are no requests, or too much of one.
+//! Malformed and oversized frames.
 
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use kafka_protocol::messages::offset_fetch_request::{
@@ -13,12 +13,12 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use super::client::Client;
 use super::{metadata, start, topic_name};
 
-/// What a connection gets back for these bytes until it is closed.
+/// Sends `bytes` on a new connection, and returns everything received until it is closed.
 async fn answer_to(harness: &crate::Harness, bytes: &[u8]) -> Vec<u8> {
     let mut client = Client::connect(harness).await;
     client.stream.write_all(bytes).await.unwrap();
     let mut answer = Vec::new();
-    // A close with unread bytes is a reset.
+    // Closing with unread bytes resets the connection.
     drop(client.stream.read_to_end(&mut answer).await);
     answer
 }
@@ -28,7 +28,7 @@ async fn what_is_no_request_ends_its_connection_and_no_other() {
     let (harness, mut kafka) = start(&[]).await;
     let unknown_api = [0, 0, 0, 10, 0, 99, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
     let unknown_version = [0, 0, 0, 10, 0, 3, 0, 99, 0, 0, 0, 1, 0xff, 0xff];
-    // A metadata request that says it names 2 billion topics.
+    // A metadata request that claims to name 2 billion topics.
     let count = [
         0, 0, 0, 14, 0, 3, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0x7f, 0xff, 0xff, 0xff,
     ];
@@ -51,7 +51,7 @@ async fn what_is_no_request_ends_its_connection_and_no_other() {
 async fn a_client_that_is_newer_learns_which_versions_there_are() {
     const UNSUPPORTED_VERSION: i16 = 35;
     let (_harness, mut kafka) = start(&[]).await;
-    // Kafka's newest client begins so. The answer is in the first version.
+    // Kafka's newest client starts with this request. The response uses version 0.
     let frame = [0, 0, 0, 14, 0, 18, 0, 5, 0, 0, 0, 1, 0xff, 0xff, 0, 1, 1, 0];
     kafka.stream.write_all(&frame).await.unwrap();
     let answer = kafka.answer::<ApiVersionsRequest>(0, 1).await;

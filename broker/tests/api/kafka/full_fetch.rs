@@ -9,7 +9,7 @@ use super::*;
 use crate::tier::{FS, small_segments};
 use crate::{door, earliest};
 
-/// The longest wait that a broker grants. No test takes this long unless its fetch waits.
+/// The broker's maximum fetch wait. No test takes this long unless its fetch waits.
 const LONG: Duration = Duration::from_secs(30);
 const SHORT: Duration = Duration::from_millis(300);
 /// Holds one batch of [`fill`], but not two.
@@ -21,7 +21,8 @@ async fn fill(kafka: &mut Client, topic: &str, batches: usize) {
     assert!(stored.iter().all(|(code, _)| *code == 0), "{stored:?}");
 }
 
-/// Whether a fetch waits for all its time, which must be the same on both protocols. The first topic has records.
+/// Whether a fetch waits for its full time, which must be the same on both protocols. The first
+/// topic must have records.
 async fn waits(harness: &Harness, topics: &[&str], min_bytes: i32, wait: Duration) -> bool {
     let wait_ms = wait.as_millis() as i32;
     let partition = FetchPartition::default().with_partition_max_bytes(PARTITION_BYTES);

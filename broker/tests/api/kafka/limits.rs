@@ -20,7 +20,7 @@ use crate::{Harness, batch, cluster};
 
 const MESSAGE_TOO_LARGE: i16 = 10;
 
-/// A batch of exactly this size.
+/// Builds a batch of exactly `bytes` bytes.
 fn sized(bytes: usize) -> Bytes {
     let of = |value_bytes| batch(&[&"x".repeat(value_bytes)]).bytes().clone();
     let overhead = of(bytes - 70).len() - (bytes - 70);
@@ -35,7 +35,7 @@ async fn the_batch_size_limit_counts_the_whole_batch() {
     for (topic, configs, max) in [
         ("default", &[][..], 1_048_588),
         ("small", &[("max.message.bytes", "1000")], 1_000),
-        // Kafka would go on to 20 MiB.
+        // Kafka would accept up to 20 MiB.
         ("large", &[("max.message.bytes", "20971520")], 16 << 20),
     ] {
         assert_eq!(create(&mut kafka, topic, configs).await.0, 0);
@@ -137,7 +137,7 @@ async fn a_long_name_survives_a_restart_with_its_offsets() {
     harness.create(&name, 1).await;
     harness.produce(&name, 0, &["tea"]).await;
     commit(&mut kafka, &name).await;
-    // Kafka clients would know this one by 250 characters.
+    // This topic's Kafka name would have 250 characters.
     let elsewhere = format!("shop/{}", &name[4..]);
     let created = harness
         .create_with(&elsewhere, 1, v1::TopicConfig::default())

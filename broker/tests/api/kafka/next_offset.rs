@@ -1,4 +1,4 @@
-//! gRPC's `next_offset` never passes records that were not delivered, whatever Kafka clients have stored.
+//! gRPC's `next_offset` never skips undelivered records, whatever Kafka clients have stored.
 
 use headwater_proto::v1;
 use headwater_proto::v1::subscribe_response::Message;

@@ -1,4 +1,5 @@
-//! Batches behind a retryably refused one never get the code after which librdkafka duplicates records.
+//! Batches that follow one with a retryable error never get the code that makes librdkafka
+//! duplicate records.
 
 use headwater_core::metadata::Command;
 

@@ -1,4 +1,4 @@
-//! Idempotent producers that a partition does not know, and very many of them.
+//! Idempotent producers that a partition does not know, and large numbers of producers.
 
 use headwater_core::metadata::KAFKA_LEVEL;
 use headwater_proto::v1;
@@ -81,7 +81,7 @@ async fn producers_with_ids_of_different_brokers_survive_it_through_any_broker()
     }
 }
 
-/// Kafka stores the second batch, and then rejects the first for good.
+/// Kafka stores the second batch, and then rejects the first permanently.
 #[tokio::test]
 async fn a_batch_does_not_overtake_a_rejected_one_in_a_new_topic() {
     let (mut harness, mut kafka) = start(&[]).await;

@@ -1,4 +1,4 @@
-//! Batches written field by field, so that each field can be wrong.
+//! Batches encoded field by field, so that any field can be made invalid.
 
 use bytes::{BufMut as _, Bytes};
 
@@ -33,7 +33,7 @@ pub(super) struct Raw {
     pub(super) count: i32,
     pub(super) base_ms: i64,
     pub(super) max_ms: i64,
-    /// Id and base sequence.
+    /// Producer id and base sequence.
     pub(super) producer: (i64, i32),
     pub(super) payload: Vec<u8>,
 }

@@ -1,4 +1,4 @@
-//! Requests that users have reported as failing on other brokers with Kafka's protocol.
+//! Requests that users have reported as failing on other Kafka-compatible brokers.
 
 use headwater_wait::{Wait, observe};
 use kafka_protocol::messages::create_partitions_request::CreatePartitionsTopic;
@@ -124,7 +124,7 @@ async fn a_short_retention_empties_a_topic_and_keeps_its_offsets() {
     assert_eq!(append(&mut kafka, "t", "milk").await, 1);
 }
 
-/// Clients rotate the order of their partitions, and rely on this so that none starves.
+/// Clients rotate their partition order and rely on this to avoid starving a partition.
 #[tokio::test]
 async fn the_first_partition_of_a_fetch_gets_a_batch_whatever_the_limits() {
     let (_harness, mut kafka) = start(&[]).await;

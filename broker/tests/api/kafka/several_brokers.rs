@@ -22,7 +22,7 @@ use crate::cluster::{empty, own, start_with, values, wait};
 const PREFERRED: i8 = 0;
 const UNCLEAN: i8 = 1;
 
-/// Brokers 1 to 3 and a client of each. `shown` is their `listen.kafka_brokers`.
+/// Starts brokers 1 to 3 with the given `listen.kafka_brokers`, and connects a client to each.
 pub(super) async fn three(shown: &str) -> (Vec<Harness>, [Client; 3]) {
     let settings = [
         ("listen.kafka_brokers", shown),
@@ -54,7 +54,7 @@ async fn alter(kafka: &mut Client, request: AlterPartitionReassignmentsRequest) 
     Code::try_from_code(response.responses[0].partitions[0].error_code)
 }
 
-/// The replicas, added replicas and removed replicas of each moving partition.
+/// Returns the replicas, adding replicas and removing replicas of each partition being reassigned.
 async fn ongoing(kafka: &mut Client) -> Vec<[Vec<BrokerId>; 3]> {
     let response = kafka
         .ask(0, &ListPartitionReassignmentsRequest::default())
@@ -254,7 +254,7 @@ async fn every_broker_describes_the_quorum() {
     }
 }
 
-/// Topic `t` on brokers 2 and 3, with one batch of two records from producer 7.
+/// Creates topic `t` on brokers 2 and 3, with one batch of two records from producer 7.
 async fn with_one_batch(shown: &str) -> (Vec<Harness>, [Client; 3]) {
     let (brokers, mut clients) = three(shown).await;
     assert_eq!(
@@ -276,7 +276,7 @@ async fn with_one_batch(shown: &str) -> (Vec<Harness>, [Client; 3]) {
     (brokers, clients)
 }
 
-/// For each log directory, whether it has bytes of a topic.
+/// Returns for each log directory whether it holds topic data.
 async fn holds_records(kafka: &mut Client) -> Vec<bool> {
     let request = DescribeLogDirsRequest::default().with_topics(None);
     let dirs = kafka.ask(4, &request).await.results;

@@ -1,4 +1,4 @@
-//! Time lookups find records whose producer left the batch's maximum timestamp unset.
+//! Timestamp lookups find records whose producer left the batch's maximum timestamp unset.
 
 use super::batches::UNCHECKED;
 use super::raw::{Raw, TIME_MS, record_with};
@@ -8,7 +8,7 @@ use crate::tier::{FS, small_segments};
 const LARGEST: i64 = -3;
 const RECORDS: i64 = 100;
 
-/// Offset and timestamp from `ListOffsets`.
+/// Returns the offset and timestamp from `ListOffsets`.
 pub(super) async fn list(kafka: &mut Client, topic: &str, timestamp: i64) -> (i64, i64) {
     let partition = ListOffsetsPartition::default().with_timestamp(timestamp);
     let topic = ListOffsetsTopic::default().with_name(topic_name(topic));
@@ -21,7 +21,8 @@ pub(super) async fn list(kafka: &mut Client, topic: &str, timestamp: i64) -> (i6
     (found.offset, found.timestamp)
 }
 
-/// Record `n` has the time `TIME_MS + n`. Only every fourth batch states its maximum.
+/// Produces records where record `n` has timestamp `TIME_MS + n`. Only every fourth batch sets its
+/// maximum timestamp.
 async fn fill(kafka: &mut Client) {
     for first in (0..RECORDS).step_by(5) {
         let records: Vec<_> = (0..5)

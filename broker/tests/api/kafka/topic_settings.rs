@@ -15,7 +15,7 @@ const INT: i128 = i32::MAX as i128;
 const LONG: i128 = i64::MAX as i128;
 const NO_LIMIT: &str = "9223372036854775807";
 
-/// Sets one value. `shown` is how it is described, or `None` if it is rejected.
+/// Sets one value and asserts how it is then described. `None` expects a rejection.
 async fn check(kafka: &mut Client, key: &str, value: &str, shown: Option<&str>) {
     let code = replace(kafka, "t", &[(key, Some(value))]).await;
     assert_eq!(code, shown.map_or(INVALID_CONFIG, |_| 0), "{key}={value:?}");
@@ -187,7 +187,8 @@ async fn a_native_change_keeps_the_hints_and_replaces_only_what_it_names() {
     ];
     assert_eq!(own(&mut kafka, "t").await, expected);
 
-    // The operator resets what its resource does not declare, and then finds nothing more to change.
+    // The operator resets the settings that its resource does not declare, after which there is no
+    // further drift.
     update(&mut harness, v1::TopicConfig::default(), &["config"]).await;
     assert_eq!(
         get(&mut harness, "t").await.config,

@@ -1,4 +1,4 @@
-//! Taking the old cluster's objects over.
+//! Adopting the old cluster's objects.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use super::harness::{Bucket, TestBroker, batch_values};
 
-/// With so short a wait behind the fence as no real cluster may have.
+/// Options to adopt, with a wait after fencing that is far too short for a real cluster.
 fn adopting(bucket: &Bucket, dir: &TempDir) -> RestoreOptions {
     RestoreOptions {
         adopt: true,
@@ -25,7 +25,7 @@ fn adopting(bucket: &Bucket, dir: &TempDir) -> RestoreOptions {
     }
 }
 
-/// A cluster with a topic `t` of which three hundred records and more are in the tier.
+/// Starts a cluster with a topic `t` that has at least 300 records in the tier.
 async fn filled(bucket: &Bucket) -> TestBroker {
     let mut old = TestBroker::start(bucket).await;
     old.create("t", 1).await;
@@ -47,7 +47,7 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
     assert_eq!(report.problems_total, 0);
     let end = report.topics[0].partitions[0].end_offset;
 
-    // A broker that starts looks for its fence before its first head.
+    // A starting broker checks for a fence before it commits its first head.
     let mut old = old.restart(&bucket).await;
     for number in 40..60 {
         old.fill("t", 0, number).await;
@@ -66,7 +66,7 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
     assert_eq!(old.values("t", 0).await, batch_values(0..60));
     old.stop().await;
 
-    // Only the new one is left to restore, once it has said what it is.
+    // Once it has written its metadata, the new cluster is the only one that can be restored.
     let mut new = TestBroker::start_on(dir.path().join("new"), &bucket, &[]).await;
     new.settle(&["t"]).await;
     let again = tempfile::tempdir().unwrap();
@@ -116,7 +116,7 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
     let watch = FenceWatch::default();
     watch.follow(Members::alone());
     let own = Owner {
-        // Ids are not given again: the restored cluster goes on behind the old one.
+        // Broker ids are not reused: the restored cluster continues after the old one's.
         broker: 2,
         epoch: u64::MAX,
         process: Uuid::new_v4(),

@@ -1,4 +1,4 @@
-//! The places of consumer groups come back with the records, and never lie behind them.
+//! Committed offsets are restored with the records, and never point past them.
 
 use headwater_broker::restore::{RestoreOptions, restore};
 use headwater_proto::v1;
@@ -44,7 +44,7 @@ async fn a_group_goes_on_where_it_was_and_not_behind_what_was_restored() {
         committed(new.committed("billing").await),
         [(0, 100), (1, end)]
     );
-    // Only the first start has them to take.
+    // Only the first start imports the offsets.
     let new = new.restart(&bucket).await;
     assert_eq!(
         committed(new.committed("billing").await),

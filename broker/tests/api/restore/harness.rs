@@ -1,4 +1,4 @@
-//! Brokers whose tier is a directory that they share, and what is in it.
+//! Test brokers that share a directory as their tier, and helpers to inspect it.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -25,25 +25,25 @@ use tempfile::TempDir;
 use tonic::Status;
 use tonic::transport::Channel;
 
-/// The smallest segment that a topic may have.
+/// The smallest segment size that a topic may have.
 const SEGMENT_BYTES: i64 = 64 << 10;
 
-/// Records of a batch.
+/// Number of records in a batch.
 const BATCH_RECORDS: usize = 10;
 
-/// The value of the record at an offset.
+/// Returns the value of the record at an offset.
 pub(crate) fn value(offset: usize) -> String {
     format!("{offset:06}-{}", "x".repeat(1_000))
 }
 
-/// The values of batches.
+/// Returns the values of a range of batches.
 pub(crate) fn batch_values(batches: Range<usize>) -> Vec<String> {
     (batches.start * BATCH_RECORDS..batches.end * BATCH_RECORDS)
         .map(value)
         .collect()
 }
 
-/// A directory that is a tier.
+/// A directory used as a tier.
 pub(crate) struct Bucket(TempDir);
 
 impl Bucket {
@@ -59,7 +59,7 @@ impl Bucket {
         self.0.path().join(key)
     }
 
-    /// Every object, but for those that are there for a moment only.
+    /// Returns all objects except temporary ones.
     pub(crate) fn objects(&self) -> BTreeMap<String, Vec<u8>> {
         let mut objects = BTreeMap::new();
         collect(self.0.path(), "", &mut objects);
@@ -67,13 +67,13 @@ impl Bucket {
         objects
     }
 
-    /// Keys that begin so.
+    /// Returns the keys that start with `prefix`.
     pub(crate) fn keys(&self, prefix: &str) -> Vec<String> {
         let objects = self.objects().into_keys();
         objects.filter(|key| key.starts_with(prefix)).collect()
     }
 
-    /// Waits for an object whose key contains this.
+    /// Waits for an object whose key contains `part`.
     pub(crate) async fn wait_for(&self, part: &str) {
         Wait::seconds(180)
             .every_ms(20)
@@ -83,7 +83,7 @@ impl Bucket {
             .await;
     }
 
-    /// Cuts an object short.
+    /// Truncates an object to half its size.
     pub(crate) fn truncate(&self, key: &str) {
         let path = self.path(key);
         let bytes = std::fs::read(&path).unwrap();
@@ -102,7 +102,7 @@ impl Bucket {
 }
 
 fn collect(dir: &Path, prefix: &str, objects: &mut BTreeMap<String, Vec<u8>>) {
-    // A broker may delete objects and their directories meanwhile.
+    // A broker may delete objects and their directories concurrently.
     for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {
         let name = entry.file_name().into_string().unwrap();
         if entry.path().is_dir() {
@@ -113,13 +113,13 @@ fn collect(dir: &Path, prefix: &str, objects: &mut BTreeMap<String, Vec<u8>>) {
     }
 }
 
-/// A broker and clients of it.
+/// A broker with clients for its services.
 pub(crate) struct TestBroker {
     pub(crate) running: Running,
     dir: PathBuf,
-    /// Where its tier is.
+    /// The directory of its tier.
     bucket: PathBuf,
-    /// Removed with the broker, where it is its own.
+    /// The data directory, if this broker owns it. It is removed on drop.
     _own: Option<TempDir>,
     producer: ProducerServiceClient<Channel>,
     consumer: ConsumerServiceClient<Channel>,
@@ -129,7 +129,7 @@ pub(crate) struct TestBroker {
     groups: GroupServiceClient<Channel>,
 }
 
-/// Starts a broker on a directory that belongs to a cluster, or to none yet if `form` is set.
+/// Starts a broker on a directory that belongs to a cluster, or forms one if `form` is set.
 pub(crate) async fn start(
     dir: &Path,
     bucket: &Bucket,
@@ -139,7 +139,7 @@ pub(crate) async fn start(
     start_changed(dir, bucket, form, more, |_| {}).await
 }
 
-/// The same with settings that no file may have.
+/// Like `start`, with settings that a configuration file does not allow.
 async fn start_changed(
     dir: &Path,
     bucket: &Bucket,
@@ -167,7 +167,7 @@ async fn start_changed(
     headwater_broker::start(settings).await
 }
 
-/// Behind a fence it is not waited.
+/// Test options that skip the wait after fencing.
 pub(crate) fn no_wait() -> Testing {
     Testing {
         adopt_wait: Some(Duration::ZERO),
@@ -198,7 +198,7 @@ impl TestBroker {
         assert_eq!(refused, None);
     }
 
-    /// What a group has committed.
+    /// Returns a group's committed offsets.
     pub(crate) async fn committed(&self, group: &str) -> Vec<v1::GroupOffset> {
         let request = v1::FetchOffsetsRequest {
             group: group.to_owned(),
@@ -208,12 +208,12 @@ impl TestBroker {
         answer.into_inner().offsets
     }
 
-    /// A new cluster.
+    /// Starts a new cluster.
     pub(crate) async fn start(bucket: &Bucket) -> TestBroker {
         TestBroker::start_changed(bucket, |_| {}).await
     }
 
-    /// A new cluster with settings that no file may have.
+    /// Starts a new cluster with settings that a configuration file does not allow.
     pub(crate) async fn start_changed(
         bucket: &Bucket,
         change: impl FnOnce(&mut Settings),
@@ -225,7 +225,7 @@ impl TestBroker {
         TestBroker::of(running, dir, bucket, Some(own)).await
     }
 
-    /// On a directory that was restored.
+    /// Starts a broker on a restored directory.
     pub(crate) async fn start_on(
         dir: PathBuf,
         bucket: &Bucket,
@@ -362,7 +362,8 @@ impl TestBroker {
         answer.producer.unwrap().id
     }
 
-    /// The batch of that number, with the values of its offsets, if it is where it belongs.
+    /// Produces batch `number` as `producer`. Its values match their offsets if batches are
+    /// produced in order.
     pub(crate) async fn produce_as(
         &mut self,
         producer: i64,
@@ -379,7 +380,7 @@ impl TestBroker {
         self.produce(builder, topic, partition, number).await
     }
 
-    /// The same without an identity.
+    /// Like `produce_as`, without a producer id.
     pub(crate) async fn fill(&mut self, topic: &str, partition: i32, number: usize) {
         let builder = BatchBuilder::new(Compression::None);
         self.produce(builder, topic, partition, number)
@@ -423,7 +424,7 @@ impl TestBroker {
         self.topics.delete_records(request).await.unwrap();
     }
 
-    /// Keeps no more of a topic than so many bytes.
+    /// Sets a topic's `retention_bytes`.
     pub(crate) async fn retain_bytes(&mut self, topic: &str, bytes: i64) {
         let config = v1::TopicConfig {
             retention_bytes: Some(bytes),
@@ -441,7 +442,7 @@ impl TestBroker {
         self.topics.update_topic(request).await.unwrap();
     }
 
-    /// Log start and end.
+    /// Returns the log start offset and high watermark.
     pub(crate) async fn offsets(&mut self, topic: &str, partition: i32) -> (i64, i64) {
         let request = v1::ListPartitionsRequest {
             topic: topic.to_owned(),
@@ -472,7 +473,7 @@ impl TestBroker {
             .partitions
     }
 
-    /// Waits until all sealed segments are in the tier, and the metadata with the topics.
+    /// Waits until all sealed segments and the current metadata are in the tier.
     pub(crate) async fn settle(&mut self, topics: &[&str]) -> Vec<v1::PartitionTierStatus> {
         let settled = |p: &v1::PartitionTierStatus| {
             let trimmed = p.tier_end_offset.is_none()
@@ -490,7 +491,8 @@ impl TestBroker {
         status
     }
 
-    /// Waits until the bucket has the metadata as they are now. It follows within its interval.
+    /// Waits until the bucket has a snapshot of the current metadata, which takes up to one
+    /// snapshot interval.
     async fn await_snapshot(&mut self) {
         let cluster = self.cluster_id().await.parse().unwrap();
         Wait::seconds(30)
@@ -501,7 +503,7 @@ impl TestBroker {
             .await;
     }
 
-    /// Everything readable in one partition, from its start.
+    /// Reads all values of one partition from its start.
     pub(crate) async fn values(&mut self, topic: &str, partition: i32) -> Vec<String> {
         let mut values = Vec::new();
         let mut next = v1::position::Position::Bound(v1::Bound::Earliest.into());

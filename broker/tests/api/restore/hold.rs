@@ -1,5 +1,5 @@
-//! The old cluster goes on beside the restored one: what its retention and deleted topics leave stays until it is
-//! released.
+//! The old cluster keeps running alongside the restored one. The garbage of its retention and
+//! deleted topics is kept until the hold is released.
 
 use std::time::Duration;
 
@@ -11,17 +11,17 @@ use uuid::Uuid;
 
 use super::harness::{self, Bucket, TestBroker, batch_values};
 
-/// Batches of ten records.
+/// Number of batches, of ten records each.
 const BATCHES: usize = 60;
 
-/// A grace that is shorter than any file may say.
+/// Sets a grace period shorter than a configuration file allows.
 fn hasty(settings: &mut Settings) {
     let tier = settings.tier.as_mut().unwrap();
     tier.gc_grace = Duration::from_secs(2);
     tier.gc_interval = Duration::from_secs(2);
 }
 
-/// A cluster with topics `kept` and `gone`.
+/// Starts a cluster with the topics `kept` and `gone`.
 async fn filled(bucket: &Bucket) -> TestBroker {
     let mut old = TestBroker::start_changed(bucket, hasty).await;
     for topic in ["kept", "gone"] {
@@ -60,8 +60,8 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
     assert_eq!(report.holds.len(), 1);
     assert_eq!(report.holds[0].cluster_id, cluster);
 
-    // A look of before the hold counts for half a minute, with a grace that no real cluster may have: a broker that has
-    // started looks before it deletes anything.
+    // A check from before the hold stays valid for half a minute, which exceeds this test's grace
+    // period. Restart the broker, so that it checks again before it deletes anything.
     let mut old = old.restart_changed(&bucket, hasty).await;
     let named = |topic: &str| format!("{cluster}/{topic}/0/0000");
     let (kept, gone) = (old.topic_id("kept").await, old.topic_id("gone").await);
@@ -77,13 +77,13 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
         old.status(&["kept"]).await[0].tier_start_offset >= Some(300)
     })
     .await;
-    // Grace and sweeps are over, several times.
+    // Several grace periods and garbage collections pass.
     tokio::time::sleep(Duration::from_secs(9)).await;
     for (prefix, before) in [named(&kept), named(&gone)].iter().zip(&before) {
         let after = bucket.keys(prefix);
         assert!(before.iter().all(|key| after.contains(key)), "{prefix}");
     }
-    // It takes up what is new all the same.
+    // The old cluster still uploads new segments.
     for number in BATCHES..BATCHES + 20 {
         old.fill("kept", 0, number).await;
     }
@@ -154,7 +154,7 @@ async fn a_cluster_that_is_restored_twice_over_is_held_by_both_and_so_is_whose_o
     expected.sort();
     assert_eq!(holds(), expected);
 
-    // Nobody takes over what others need.
+    // A cluster whose objects another one holds cannot be adopted.
     let error = restore(of(second.new_cluster_id, true, "4"))
         .await
         .unwrap_err();

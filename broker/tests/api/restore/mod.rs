@@ -1,4 +1,4 @@
-//! A new broker from a bucket alone, beside whole brokers in this process.
+//! Restores a new broker from a bucket alone, alongside complete brokers in this process.
 
 mod adopt;
 mod groups;
@@ -29,7 +29,7 @@ async fn everything_up_to_the_tiers_end_is_there_and_goes_on_from_there() {
         old.fill("payments", 0, number).await;
     }
     old.settle(&["payments"]).await;
-    // The log start is above zero in one of them; the next upload takes it along.
+    // One partition gets a log start above zero. The next upload records it.
     old.delete_records("payments", 0, 150).await;
     for number in 40..60 {
         old.fill("payments", 0, number).await;
@@ -99,7 +99,8 @@ async fn everything_up_to_the_tiers_end_is_there_and_goes_on_from_there() {
     }
     assert_eq!(new.offsets("empty", 0).await, (0, 0));
 
-    // The last batch that is in the tier is known to have been appended, and the next one in sequence follows.
+    // A retry of the last tiered batch is recognised as a duplicate, and the next sequence is
+    // accepted.
     let end = ends[&("default/orders".to_owned(), 0)];
     let last = end as usize / 10 - 1;
     let ack = new.produce_as(producer, "orders", 0, last).await.unwrap();
@@ -114,7 +115,8 @@ async fn everything_up_to_the_tiers_end_is_there_and_goes_on_from_there() {
     let fresh = new.init_producer().await;
     assert!(fresh > producer + 1_000_000, "{fresh} after {producer}");
 
-    // What is new goes up under the new UUID; nothing of the old cluster has changed.
+    // New segments are uploaded under the new cluster's UUID, and the old cluster's objects are
+    // unchanged.
     for number in last + 2..last + 40 {
         new.fill("orders", 0, number).await;
     }
@@ -163,7 +165,7 @@ async fn the_old_cluster_beside_the_restored_one_harms_it_not_nor_is_harmed() {
     old.settle(&["t"]).await;
     assert_eq!(new.values("t", 0).await, batch_values(0..end / 10 + 30));
     assert_eq!(old.values("t", 0).await, batch_values(0..60));
-    // What the new one deletes is its own alone.
+    // The new cluster deletes only its own objects.
     new.delete_topic("t").await;
     tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     assert_eq!(old.values("t", 0).await, batch_values(0..60));

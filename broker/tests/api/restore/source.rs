@@ -1,4 +1,4 @@
-//! What a bucket may hold, and what is made of it.
+//! Restores from buckets in various states.
 
 use std::path::Path;
 
@@ -25,7 +25,7 @@ async fn dry(bucket: &Bucket) -> anyhow::Result<RestoreReport> {
     report
 }
 
-/// Ends of all partitions by topic.
+/// Returns the end offsets of all partitions, by topic.
 fn ends(report: &RestoreReport) -> Vec<(&str, Vec<u64>)> {
     let of_topic = |topic: &headwater_broker::restore::TopicReport| {
         topic
@@ -143,7 +143,7 @@ async fn the_manifest_of_the_highest_epoch_counts_even_if_it_was_never_committed
     next.advance(newest.entries[0].end);
     let object = keys::manifest(cluster, key, next.number);
     store.put_if_absent(&object, next.encode()).await.unwrap();
-    // A deposed leader's, of a higher number.
+    // A deposed leader's manifest with a higher number.
     let mut deposed = newest.child(cluster, newest.leader_epoch);
     deposed.number = newest.number + 2;
     let object = keys::manifest(cluster, key, deposed.number);
@@ -273,7 +273,7 @@ async fn a_wrong_url_and_a_directory_in_use_are_refused_with_a_remedy() {
     old.settle(&["t"]).await;
     std::fs::write(dir.path().join("note.txt"), "mine").unwrap();
     let error = at(&bucket.url(), dir.path()).await;
-    assert!(error.contains("is not empty, note.txt is in it"), "{error}");
+    assert!(error.contains("is not empty (it contains note.txt)"), "{error}");
     assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1);
     old.stop().await;
 }
@@ -290,7 +290,7 @@ async fn a_store_that_cannot_be_read_is_told_with_its_own_word_and_what_to_do() 
             "NoSuchBucket",
             "correct tier.url",
         ),
-        (Strike::Page, "a web page answers", "correct tier.url"),
+        (Strike::Page, "received a web page", "correct tier.url"),
         (Strike::Denied, "AccessDenied", "check the credentials"),
     ];
     for (strike, word, remedy) in cases {

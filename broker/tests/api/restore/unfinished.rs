@@ -1,4 +1,5 @@
-//! A stop between any two steps leaves a directory that says what to do, and the same restore finishes it.
+//! A restore that stops between any two steps leaves a directory that reports a remedy, and
+//! rerunning the same restore completes it.
 
 use std::time::Duration;
 
@@ -52,7 +53,7 @@ async fn a_restore_that_stopped_anywhere_is_finished_by_the_same_command() {
         let error = restore(adopt).await.unwrap_err().to_string();
         assert!(error.contains("unfinished restore"), "{error}");
 
-        // Half of it again, and then all.
+        // Stop halfway once more, then finish.
         restore(options(Some(Step::Metadata))).await.unwrap_err();
         let report = restore(options(None)).await.unwrap();
         let mut new = TestBroker::start_on(data_dir.clone(), &bucket, &[]).await;
@@ -68,7 +69,7 @@ async fn a_restore_that_stopped_anywhere_is_finished_by_the_same_command() {
     unfinished.sort();
     unfinished.dedup();
     assert_eq!(unfinished.len(), 5);
-    // Each holds once, however often it was begun.
+    // Each restored cluster has one hold, however often its restore was started.
     let holds = unfinished.iter().map(|new| format!("{cluster}/hold-{new}"));
     assert!(holds.eq(bucket.keys(&format!("{cluster}/hold-"))));
 }

@@ -1,4 +1,5 @@
-//! Many cold readers at once: what they take of each other's time, of memory, and of those who need nothing of the tier.
+//! Many concurrent tier readers: their latency, their memory, and their effect on readers that do
+//! not need the tier.
 
 use headwater_broker::config::Settings;
 use headwater_broker::limits::COLD_BUDGET_PART;
@@ -7,17 +8,17 @@ use super::outage::hot_path_goes_on;
 use super::*;
 use crate::s3_server::{Fault, Strike};
 
-/// Memory for answers: one fetch that does not say how much it wants fits in, and a few of those that want less.
+/// The response budget. It fits one fetch of the default size, or a few smaller ones.
 const FETCH_BYTES: u64 = 24 << 20;
 
-/// What each reader asks for.
+/// The size that each reader requests.
 const ASKED_BYTES: i32 = 1 << 20;
 
 fn short_of_memory(settings: &mut Settings) {
     settings.memory.fetch_bytes = FETCH_BYTES;
 }
 
-/// A broker with a topic whose partitions each begin in the bucket alone.
+/// Starts a broker with a topic in which each partition's oldest records are only in the bucket.
 async fn filled(bucket: &Bucket, partitions: i32) -> Harness {
     let mut harness = bucket.broker().await;
     harness
@@ -31,7 +32,7 @@ async fn filled(bucket: &Bucket, partitions: i32) -> Harness {
     harness
 }
 
-/// The same broker with nothing in memory, and little of that.
+/// Restarts the broker with empty caches and a small response budget.
 async fn with_little_memory(bucket: &Bucket, harness: Harness) -> Harness {
     let Harness { dir, broker, .. } = harness;
     broker.stop().await.unwrap();
@@ -57,7 +58,7 @@ fn from_the_beginning(
     }
 }
 
-/// So many readers, each with one of the partitions.
+/// Spawns `count` readers, each on one of the partitions.
 async fn readers(
     harness: &Harness,
     count: i32,
@@ -91,7 +92,7 @@ async fn one_fetch_reads_many_partitions_of_the_tier_at_once_however_small_it_is
         let asked = Instant::now();
         let request = from_the_beginning("t", 0..PARTITIONS, bytes);
         let all = harness.consumer.fetch(request).await.unwrap().into_inner();
-        // Of each a footer and a chunk, at least.
+        // Each partition needs at least a footer and a chunk.
         let took = asked.elapsed();
         assert!(took >= 2 * SLOW, "{took:?}: not cold");
         let at_once = bucket.server.slow_at_once();
@@ -114,7 +115,7 @@ async fn produce_and_hot_reads_do_not_feel_many_readers_of_a_store_that_hangs() 
     let bucket = Bucket::start().await;
     let harness = filled(&bucket, PARTITIONS).await;
     let mut harness = with_little_memory(&bucket, harness).await;
-    // Nothing of it is ever sealed.
+    // None of this topic's segments is ever sealed.
     harness.create("hot", 1).await;
     let usual = hot_path_goes_on(&mut harness, "hot", 0).await;
     bucket.server.inject(Fault::every(Strike::Hang));
@@ -123,11 +124,11 @@ async fn produce_and_hot_reads_do_not_feel_many_readers_of_a_store_that_hangs() 
     for at in [100, 200, 300] {
         let took = hot_path_goes_on(&mut harness, "hot", at).await;
         let bound = 3 * usual + Duration::from_secs(1);
-        assert!(took < bound, "{took:?} in place of {usual:?}");
+        assert!(took < bound, "{took:?} instead of {usual:?}");
     }
     assert!(cold.try_join_next().is_none(), "they all wait");
     while let Some(data) = cold.join_next().await {
-        let error = data.unwrap().unwrap().error.expect("nothing can be had");
+        let error = data.unwrap().unwrap().error.expect("the store is hung");
         assert_eq!(error.reason, "TIER_UNAVAILABLE", "{error:?}");
     }
     bucket.server.clear_faults();
@@ -147,7 +148,8 @@ async fn what_many_cold_readers_hold_stays_within_their_part_of_the_memory() {
         .server
         .inject(Fault::every_of(Strike::Hang, "GetObject"));
     let mut cold = readers(&harness, 200, PARTITIONS).await;
-    // All have looked at the disk first, within the memory of all, and the number has been taken since.
+    // By now all readers have tried the disk within the common budget, and the gauge has been
+    // updated since.
     tokio::time::sleep(Duration::from_secs(3)).await;
     let part = (FETCH_BYTES / COLD_BUDGET_PART) as f64;
     let have_left_the_disk = async || (1.0..=part).contains(&harness.metric(HELD).await);
@@ -158,16 +160,16 @@ async fn what_many_cold_readers_hold_stays_within_their_part_of_the_memory() {
         assert!(0.0 < held && held <= part, "{held} of {part}");
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    // The rest is for others, who get as much as they ask for.
+    // The rest of the budget is available to other readers, in full.
     let request = from_the_beginning("hot", 0..1, ASKED_BYTES);
     let hot = harness.consumer.fetch(request).await.unwrap().into_inner();
     assert_eq!(hot.partitions[0].records.len(), 500);
     assert!(cold.try_join_next().is_none(), "they all wait");
     while let Some(data) = cold.join_next().await {
-        let error = data.unwrap().unwrap().error.expect("nothing can be had");
+        let error = data.unwrap().unwrap().error.expect("the store is hung");
         assert_eq!(error.reason, "TIER_UNAVAILABLE", "{error:?}");
     }
-    // Whoever comes then is served, if with little at a time, and nothing stays behind.
+    // Later readers are served, if only a little at a time, and no memory leaks.
     bucket.server.clear_faults();
     let mut cold = readers(&harness, 200, PARTITIONS).await;
     while let Some(data) = cold.join_next().await {

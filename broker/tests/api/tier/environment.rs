@@ -1,4 +1,4 @@
-//! What the broker's environment has to do with its store: roles that give credentials, and proxies.
+//! The effect of the broker's environment on its store: credential providers and proxies.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -10,8 +10,8 @@ use tokio::net::TcpListener;
 use super::restart::serve;
 use super::*;
 
-/// Answers each request with what `answer` makes of its number, from zero. Ends with the test; where it is, and how many
-/// there were.
+/// Starts a server that responds to each request with the text that the closure returns for its
+/// number, counting from zero, until the test ends. Returns its address and request counter.
 async fn answering(
     answer: impl Fn(usize) -> String + Send + 'static,
 ) -> (String, Arc<AtomicUsize>) {
@@ -22,7 +22,7 @@ async fn answering(
     tokio::spawn(async move {
         loop {
             let (mut stream, _) = listener.accept().await.unwrap();
-            // The request is small and comes at once.
+            // The request is small and arrives in one read.
             drop(stream.read(&mut [0; 16 << 10]).await);
             let answer = answer(count.fetch_add(1, Ordering::Relaxed));
             drop(stream.write_all(answer.as_bytes()).await);

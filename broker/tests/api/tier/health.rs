@@ -1,4 +1,4 @@
-//! What is said of a store that is unwell.
+//! Findings and metrics for an unhealthy store.
 
 use headwater_broker::config::Settings;
 
@@ -6,7 +6,7 @@ use super::*;
 use crate::s3_server::{Fault, Strike};
 
 impl Harness {
-    /// The tier's metrics come to say this; they are told now and then.
+    /// Waits until the tier's metrics have these values. They are updated periodically.
     async fn assert_numbers(&self, expected: &[(&str, i64)]) {
         for (name, value) in expected {
             let metric = format!("headwater_tier_{name}");
@@ -29,7 +29,8 @@ async fn an_outage_is_a_finding_after_its_time_and_until_its_end() {
     let dir = tempfile::tempdir().unwrap();
     let mut harness = Harness::start_changed(dir, &borrowed(&settings), impatient).await;
     let retention = v1::TopicConfig {
-        // Looks at what is in memory go well all the time; they are no sign of life.
+        // Retention checks keep succeeding from cached manifests. They must not count as store
+        // successes.
         retention_bytes: Some(1 << 40),
         ..small_segments()
     };
@@ -73,7 +74,7 @@ async fn full_segments_that_are_denied_are_a_finding_although_small_ones_go_up()
     };
     let dir = tempfile::tempdir().unwrap();
     let mut harness = Harness::start_changed(dir, &borrowed(&settings), impatient).await;
-    // As for an account that lacks the rights for uploads in parts.
+    // As for an account without permission for multipart uploads.
     let denied = Fault::every_of(Strike::Denied, "CreateMultipartUpload");
     bucket.server.inject(denied);
     let full = v1::TopicConfig {
@@ -168,7 +169,7 @@ async fn what_waits_too_long_for_its_upload_is_a_finding_and_in_the_numbers_unti
 async fn a_reader_that_met_an_outage_leaves_no_bad_name_behind() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.cold(200).await;
-    // Whatever the start has to write is written.
+    // Let the startup writes finish.
     tokio::time::sleep(Duration::from_secs(1)).await;
     bucket.server.inject(Fault::every(Strike::Denied));
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();

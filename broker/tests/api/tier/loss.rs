@@ -1,9 +1,9 @@
-//! Objects that are lost, cut short or altered.
+//! Objects that are lost, truncated or corrupted.
 
 use super::*;
 use crate::s3_server::{Fault, Strike};
 
-/// A topic of which two partitions are in the bucket, nothing of it in memory.
+/// A topic with two partitions in the bucket and nothing cached.
 async fn filled(bucket: &Bucket) -> Harness {
     let mut harness = bucket.broker().await;
     harness.create_with("t", 2, small_segments()).await.unwrap();
@@ -17,7 +17,7 @@ fn base_of(key: &str) -> i64 {
     key.rsplit('/').next().unwrap()[..20].parse().unwrap()
 }
 
-/// The files of a topic's segments in a data directory, sorted.
+/// The segment files of a topic in a data directory, sorted.
 fn logs(dir: &Path, topic_id: &str) -> Vec<PathBuf> {
     let mut logs: Vec<PathBuf> = Vec::new();
     let mut dirs = vec![dir.to_owned()];
@@ -49,7 +49,8 @@ fn objects(bucket: &Bucket) -> Vec<String> {
     segments.filter(|key| key.contains("/0/")).collect()
 }
 
-/// Everything of partition 0 but `lost` can be read, and the error names the object and where to go on.
+/// Asserts that all of partition 0 except `range` is readable, and that the error names the object
+/// and the offset to resume at.
 async fn assert_only_this_is_lost(harness: &mut Harness, key: &str, range: std::ops::Range<i64>) {
     let (before, at, error) = harness.read_on("t", 0, 0).await;
     let error = error.expect("an error for the range");
@@ -87,7 +88,7 @@ async fn a_lost_object_loses_its_own_records_and_no_others() {
         assert!(!problems[0].held_locally);
         assert_eq!((summary.problems, summary.partitions), (1, 2));
     }
-    // Each check has found it.
+    // Each verification has counted it.
     assert_eq!(harness.metric("headwater_tier_problems_total").await, 2.0);
     assert_only_this_is_lost(&mut harness, key, base_of(key)..base_of(next)).await;
     harness.broker.stop().await.unwrap();
@@ -105,7 +106,7 @@ async fn an_altered_batch_is_never_given_out() {
     assert_eq!(problems.len(), 1, "{problems:?}");
     assert_eq!(problems[0].kind(), v1::TierProblemKind::Checksum);
     assert_only_this_is_lost(&mut harness, key, base_of(key)..base_of(next)).await;
-    // The other batches of the object are as good as ever.
+    // The other batches of the object are still readable.
     let (_, at, error) = harness.read_on("t", 0, base_of(key)).await;
     let behind: i64 = error.unwrap().metadata["to_offset"].parse().unwrap();
     assert!(behind - at <= 10, "one batch: {at} to {behind}");
@@ -119,7 +120,7 @@ async fn an_altered_footer_hides_no_record() {
     let bucket = Bucket::start().await;
     let mut harness = filled(&bucket).await;
     let keys = objects(&bucket);
-    // Segments are a little larger than 64 KiB; what follows is footer.
+    // Segments are slightly larger than 64 KiB, and the footer follows them.
     let status = harness.tier_of("t").await;
     let bytes = status[0].tiered_bytes / status[0].tiered_segments;
     bucket.server.corrupt(&keys[1], bytes as usize + 30);
@@ -154,7 +155,7 @@ async fn a_truncated_file_loses_what_was_cut_off() {
     let (before, ..) = harness.read_on("t", 0, range.start).await;
     assert!(
         before.len() >= 20,
-        "what is whole is served: {}",
+        "the intact part is served: {}",
         before.len()
     );
     harness.broker.stop().await.unwrap();
@@ -198,7 +199,7 @@ async fn a_copy_in_the_tier_serves_what_the_disk_has_lost() {
     let mut harness = Harness::start_on(dir, &borrowed(&settings)).await;
     assert_eq!(harness.values("t", 0).await, values(0..300));
     let finding = harness.finding("DATA_LOSS").await;
-    assert!(finding.is_some(), "the disk is damaged all the same");
+    assert!(finding.is_some(), "the local damage is still reported");
     harness.broker.stop().await.unwrap();
 }
 
@@ -226,7 +227,7 @@ async fn a_segment_that_is_damaged_before_its_upload_holds_up_its_partition_unti
     assert_eq!(finding.severity(), v1::Severity::Critical);
     assert_eq!(finding.subject, "default/t/0");
     assert!(finding.message.contains("damaged"), "{finding:?}");
-    // The others' segments go their way, and the store is not to blame.
+    // Other partitions keep uploading, and the store is not reported as unavailable.
     WAIT.until("the other partition", async || {
         let part = &harness.tier_of("t").await[1];
         part.backlog_segments == 0 && part.tier_end_offset > Some(0)

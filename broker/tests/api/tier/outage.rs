@@ -1,4 +1,4 @@
-//! A store that is down.
+//! Store outages.
 
 use futures::future::join_all;
 
@@ -6,7 +6,7 @@ use super::*;
 use crate::position;
 use crate::s3_server::{Fault, Strike};
 
-/// While the store fails in one way or another. How long it took.
+/// Asserts that produce and hot reads work while the store is failing. Returns the time they took.
 pub(super) async fn hot_path_goes_on(harness: &mut Harness, topic: &str, at: usize) -> Duration {
     let started = Instant::now();
     harness.fill(topic, 0, at..at + 100).await;
@@ -28,7 +28,7 @@ async fn produce_and_hot_reads_do_not_feel_a_store_that_is_down() {
         Strike::LostAnswer,
         Strike::Hang,
     ];
-    // All at once: each waits for most of its time.
+    // Run concurrently, because each case mostly waits.
     join_all(ways.map(does_not_feel)).await;
 }
 
@@ -43,13 +43,13 @@ async fn does_not_feel(strike: Strike) {
     assert_eq!(error.reason, "TIER_UNAVAILABLE", "{strike:?}: {error:?}");
     assert_eq!(error.code, tonic::Code::Unavailable as i32, "{error:?}");
     assert!(error.retriable, "{error:?}");
-    // A reader is told in time, whatever the store does.
+    // A reader gets its error in time, however the store fails.
     assert!(asked.elapsed() < Duration::from_secs(25), "{strike:?}");
     bucket.server.clear_faults();
     let status = harness.settle("t").await;
     assert!(status[0].tier_end_offset > Some(300), "{status:?}");
     assert_eq!(harness.values("t", 0).await, values(0..400));
-    // Every object that is named is there; an attempt whose answer was lost is named by nobody.
+    // Every referenced object exists. An upload whose response was lost is not referenced.
     let (problems, summary) = harness.verify(true).await;
     assert_eq!(problems, []);
     assert_eq!(summary.objects, status[0].tiered_segments);

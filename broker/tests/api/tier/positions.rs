@@ -1,4 +1,4 @@
-//! Positions, and times above all, on both sides of the border.
+//! Position lookups, especially by timestamp, on both sides of the boundary between tier and disk.
 
 use headwater_proto::v1::position::Position;
 
@@ -7,7 +7,7 @@ use crate::position;
 
 const DAY: i64 = 1_357_000_000_000;
 
-/// Three records have each time.
+/// The timestamp of record `n`. Three consecutive records share each one.
 fn time(n: i64) -> i64 {
     DAY + n / 3 * 1_000
 }
@@ -45,7 +45,7 @@ impl Harness {
         (answer.offset, answer.timestamp_ms)
     }
 
-    /// Every time is found at the first record that has it.
+    /// Asserts that each timestamp resolves to the first record that has it.
     async fn assert_times(&mut self, start: i64, end: i64) {
         for n in (start..end).step_by(7) {
             let first = (n / 3 * 3).max(start);
@@ -57,7 +57,7 @@ impl Harness {
                 true => (behind, Some(time(behind))),
                 false => (end, None),
             };
-            assert_eq!(found, expected, "behind {n}");
+            assert_eq!(found, expected, "after {n}");
         }
         let before = self.look_up(Position::TimestampMs(0)).await;
         assert_eq!(before, (start, Some(time(start))));
@@ -71,7 +71,7 @@ async fn times_are_found_in_the_tier_in_the_overlap_and_on_the_disk() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     let config = v1::TopicConfig {
-        // About a third of what is in the tier is on the disk as well.
+        // About a third of the tiered records are also on disk.
         local_retention_bytes: Some(4 * SEGMENT_BYTES),
         ..small_segments()
     };
@@ -88,7 +88,8 @@ async fn times_are_found_in_the_tier_in_the_overlap_and_on_the_disk() {
     assert!(part.tier_end_offset < Some(900), "{part:?}");
     harness.assert_times(0, 900).await;
 
-    // The same with nothing in memory, and with nothing to be had of the overlap: the disk has that.
+    // Repeat with cold caches and with the overlapping objects lost, so that the disk must serve
+    // the overlap.
     let mut harness = bucket.restart(harness).await;
     let local = harness.tier_of("t").await[0].local_start_offset;
     for key in bucket.segments() {
@@ -107,7 +108,7 @@ async fn times_are_found_in_the_tier_in_the_overlap_and_on_the_disk() {
         .unwrap();
     assert_eq!(data.records[0].offset, 99);
 
-    // Below a log start that lies in the middle of an object nothing is found.
+    // Lookups respect a log start in the middle of an object.
     let request = v1::DeleteRecordsRequest {
         topic: "t".to_owned(),
         partitions: vec![v1::DeleteRecordsPartition {

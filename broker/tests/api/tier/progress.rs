@@ -1,4 +1,4 @@
-//! How far a check of the tier says it is.
+//! Progress reporting of tier status and verification.
 
 use headwater_proto::v1::verify_tier_response::Event;
 
@@ -28,7 +28,7 @@ async fn a_check_that_takes_a_while_says_how_much_there_is_to_look_at_in_all() {
         harness.fill("t", partition, 0..300).await;
     }
     harness.settle("t").await;
-    // The first look is asked for until the last attempt goes well, which takes some seconds.
+    // The first request succeeds only at its last retry, which takes several seconds.
     let busy = Fault::once(Strike::Throttled, "HeadObject").times(4);
     bucket.server.inject(busy);
     let request = v1::VerifyTierRequest::default();

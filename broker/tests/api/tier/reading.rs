@@ -1,4 +1,4 @@
-//! Reading what the disk has not any more.
+//! Reading records that are no longer on disk.
 
 use bytes::Bytes;
 use headwater_record::{
@@ -18,7 +18,7 @@ const CODECS: [Compression; 5] = [
     Compression::Zstd,
 ];
 
-/// Bytes that no codec makes smaller by much.
+/// Nearly incompressible bytes.
 fn noise(seed: usize, len: usize) -> Bytes {
     let mut state = (seed as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     let mut next = || {
@@ -87,7 +87,8 @@ impl Harness {
     }
 }
 
-/// Offset and epoch are the broker's, all else is as it was sent.
+/// Asserts that a stored batch equals the sent one, except for the offset and epoch that the broker
+/// stamps.
 fn assert_sent(stored: &[u8], sent: &Batch, base: u64) -> usize {
     let header = BatchHeader::decode(stored).unwrap();
     assert_eq!(header.base_offset.get(), base);
@@ -113,7 +114,7 @@ async fn everything_reads_back(harness: &mut Harness) {
     assert!(status[0].tiered_segments > 5, "{status:?}");
     assert_eq!(status[0].log_start_offset, 0);
 
-    // Batches, from the first to the last.
+    // Read all batches.
     let (mut next, mut batches) = (0, sent.iter());
     loop {
         let data = harness.batches_from("t", 0, next).await;
@@ -136,7 +137,7 @@ async fn everything_reads_back(harness: &mut Harness) {
         None
     );
 
-    // Records, by a subscription over the border.
+    // Read all records with a subscription that crosses from the tier to the disk.
     let request = v1::SubscribeRequest {
         subscriptions: vec![v1::Subscription {
             topic: "t".to_owned(),
@@ -171,7 +172,7 @@ async fn everything_reads_back(harness: &mut Harness) {
     }
     assert_eq!(seen[0] as u64, next as u64);
 
-    // From the middle of a batch: the batch as a whole, or the records from there.
+    // From the middle of a batch: either the whole batch, or the records from that offset.
     let batch = &sent[40];
     let before: u64 = sent[..40]
         .iter()
@@ -206,7 +207,7 @@ async fn nor_does_one_whose_records_are_in_a_bucket() {
         .map(|part| part.tiered_segments)
         .sum();
     assert_eq!(segments.len() as i64, tiered);
-    // Small reads: what is in memory serves many.
+    // The cache serves many small reads from one request.
     let reads = bucket.server.requests("GetObject");
     assert!(reads < 40 * segments.len() as u64, "{reads}");
     harness.broker.stop().await.unwrap();
@@ -247,7 +248,7 @@ async fn one_fetch_serves_many_partitions_of_the_tier_within_its_bound() {
         assert_eq!(data.error, None);
         assert_eq!(data.records[0].offset, 0);
     }
-    // A small answer holds some of them, and says of the others where to go on.
+    // A small response holds records of some partitions, and the next offset of the others.
     let few = harness
         .consumer
         .fetch(request(40_000))

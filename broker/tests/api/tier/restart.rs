@@ -1,4 +1,4 @@
-//! Ends of all kinds, and what is there after them.
+//! The tier's state after restarts and crashes.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -14,7 +14,7 @@ async fn what_is_in_the_tier_is_there_after_a_restart_and_goes_up_once() {
     harness.create_with("t", 1, small_segments()).await.unwrap();
     for round in 0..4 {
         harness.fill("t", 0, round * 200..(round + 1) * 200).await;
-        // In the middle of whatever it does.
+        // Restart at varying points of the upload.
         tokio::time::sleep(Duration::from_millis(150 * round as u64)).await;
         harness = bucket.restart(harness).await;
         let all = values(0..(round + 1) * 200);
@@ -34,7 +34,7 @@ async fn what_is_in_the_tier_is_there_after_a_restart_and_goes_up_once() {
     harness.broker.stop().await.unwrap();
 }
 
-/// A broker in a process of its own, with these variables and no others, and where it listens.
+/// Spawns a broker process with only these environment variables. Returns it with its address.
 pub(super) fn serve(
     dir: &Path,
     bucket: &[(String, String)],
@@ -56,7 +56,7 @@ pub(super) fn serve(
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
     let line = lines.find(|line| line.as_ref().unwrap().contains("serving"));
     let line = line.expect("it serves").unwrap();
-    // Or it would stand still with a full pipe.
+    // Drain stderr, or the broker would block on a full pipe.
     std::thread::spawn(move || lines.for_each(drop));
     let (_, address) = line.split_once("client=").expect("it says where");
     let address = address.split_whitespace().next().unwrap();
@@ -143,7 +143,7 @@ async fn without_its_tier_a_broker_says_what_is_missing_and_drops_nothing_more()
         .await;
     assert_eq!(reason(&refused.unwrap_err()), "TIER_NOT_CONFIGURED");
     harness.fill("t", 0, 600..900).await;
-    // Copies of what is in the tier are all there is now.
+    // The local copies of tiered segments are now the only readable ones.
     tokio::time::sleep(Duration::from_secs(1)).await;
     let (rest, _, error) = harness.read_on("t", 0, local).await;
     assert_eq!((rest, error), (values(local as usize..900), None));
@@ -152,7 +152,8 @@ async fn without_its_tier_a_broker_says_what_is_missing_and_drops_nothing_more()
         ..v1::DeleteTopicRequest::default()
     };
     harness.topics.delete_topic(request).await.unwrap();
-    // It is back: everything is there again, and what was deleted meanwhile goes.
+    // With the tier configured again, everything is readable and the objects of the deleted topic
+    // are removed.
     let left = || {
         let segments = bucket.segments().into_iter();
         segments.filter(|key| key.contains(&gone.topic_id)).count()

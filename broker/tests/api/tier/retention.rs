@@ -1,10 +1,10 @@
-//! What goes, from both places.
+//! Retention and deletion, on disk and in the tier.
 
 use headwater_broker::config::Settings;
 
 use super::*;
 
-/// Shorter than any file may say.
+/// Shorter than the configuration allows.
 const GRACE: Duration = Duration::from_secs(2);
 
 fn hasty(settings: &mut Settings) {
@@ -49,7 +49,7 @@ async fn retention_counts_both_places_and_objects_go_after_the_grace() {
         harness.metric("headwater_tier_objects_deleted_total").await >= gone as f64
     })
     .await;
-    // What is left is what is named, and manifests do not pile up.
+    // The remaining objects are all referenced, and manifests do not accumulate.
     assert_eq!(harness.verify(true).await.0, []);
     assert_eq!(harness.values("t", 0).await, values(start as usize..900));
     WAIT.until("old manifests go", async || {
@@ -72,7 +72,7 @@ async fn retention_counts_both_places_and_objects_go_after_the_grace() {
         ..v1::TopicConfig::default()
     };
     harness.configure("t", for_ever).await;
-    // A look that was under way is over by then.
+    // Let any retention check in progress finish.
     tokio::time::sleep(Duration::from_secs(1)).await;
     harness.fill("t", 0, 900..1_000).await;
     let start = harness.tier_of("t").await[0].log_start_offset;
@@ -110,18 +110,18 @@ async fn a_deleted_topic_leaves_no_object_and_its_tombstone_goes_after_the_objec
     let deleted = Instant::now();
     WAIT.until("the objects go", async || of_others(&bucket) == 0)
         .await;
-    // Something that was on its way when the topic was deleted comes late, and goes as well.
+    // An upload that was in flight during the deletion arrives late, and is deleted too.
     assert!(deleted.elapsed() < Duration::from_secs(20));
     WAIT.until("the tombstone goes", async || {
         harness.broker.image().tombstones().count() == 0
     })
     .await;
-    // Nothing of it was left before, for a whole grace.
+    // The marker is removed only after a full grace period without objects.
     assert!(deleted.elapsed() >= GRACE);
     assert_eq!(of_others(&bucket), 0);
     assert!(!bucket.segments().is_empty());
     assert_eq!(harness.values("kept", 0).await, values(0..200));
-    // A topic of that name is another one.
+    // A new topic with the same name is independent.
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..5).await;
     assert_eq!(harness.values("t", 0).await, values(0..5));
@@ -148,7 +148,7 @@ async fn records_are_deleted_in_the_tier_at_any_offset() {
     }
     let mut harness = harness.restart(&FS).await;
     assert_eq!(harness.values("t", 0).await, values(400..500));
-    // All of it, the active segment included; and on from there.
+    // Delete everything, including the active segment, and continue from there.
     let request = v1::DeleteRecordsRequest {
         topic: "t".to_owned(),
         partitions: vec![v1::DeleteRecordsPartition {

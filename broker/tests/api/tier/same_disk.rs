@@ -1,10 +1,11 @@
-//! A tier on the disk of the data directory: a copy there and one in the log would only take the room twice.
+//! A tier on the same disk as the data directory, where keeping a local copy would only double the
+//! space used.
 
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn on_one_disk_a_copy_goes_with_the_head_however_long_copies_may_stay() {
-    // In the data directory, and in a directory of its own on the same file system.
+    // Once inside the data directory, and once in a separate directory on the same file system.
     let beside = tempfile::tempdir().unwrap();
     let url = format!("fs://{}", beside.path().display());
     for url in ["fs:", &url] {

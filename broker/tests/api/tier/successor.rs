@@ -1,4 +1,4 @@
-//! Two brokers of one cluster, on a data directory and on a copy of it: one owns the tier.
+//! Two brokers of one cluster, on a data directory and on a copy of it. Only one owns the tier.
 
 use super::*;
 
@@ -13,8 +13,8 @@ impl Bucket {
         keys.filter(|key| key.contains("/owner/")).count()
     }
 
-    /// A broker whose start has taken the tier over as the `number`th, on a directory and on the copy of it that was made
-    /// before.
+    /// Returns a broker that has become the tier's `number`th owner, and an earlier copy of its
+    /// data directory.
     async fn with_a_copy(&self, number: usize) -> (Harness, TempDir) {
         let mut harness = self.broker().await;
         harness.create_with("t", 1, small_segments()).await.unwrap();
@@ -49,7 +49,7 @@ fn copy_all(from: &Path, to: &Path) {
     }
 }
 
-/// What is produced stays on the disk, and is read from there.
+/// Asserts that a superseded broker uploads nothing, and serves new records from its disk.
 async fn assert_keeps_to_itself(bucket: &Bucket, harness: &mut Harness) {
     WAIT.until("it finds the other one", async || {
         harness.finding("TIER_SUPERSEDED").await.is_some()
@@ -87,7 +87,7 @@ async fn a_broker_beside_a_later_one_on_a_copy_of_its_directory_gives_the_tier_u
     let mut copy = bucket.start_on(copy).await;
     WAIT.until("it owns the tier", async || bucket.owners() == 3)
         .await;
-    // Within a minute, and before it has a head committed or deletes anything.
+    // It notices within a minute, and before it commits a head or deletes anything.
     WAIT.until("it looks", async || {
         original.fill("t", 0, 200..300).await;
         tokio::time::sleep(Duration::from_secs(1)).await;

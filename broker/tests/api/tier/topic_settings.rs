@@ -1,4 +1,4 @@
-//! Settings that change while records flow.
+//! Topic settings that change while records are produced.
 
 use super::*;
 
@@ -15,16 +15,16 @@ async fn tiering_goes_off_and_on_again_without_a_gap_or_an_overlap() {
     };
     harness.configure("t", tiering(false)).await;
     harness.fill("t", 0, 300..700).await;
-    // Long enough for several looks.
+    // Long enough for several upload checks.
     tokio::time::sleep(Duration::from_secs(2)).await;
     let off = harness.tier_of("t").await[0].clone();
     assert!(!off.tiering);
     assert_eq!(off.tier_end_offset, before.tier_end_offset);
     assert_eq!(
         off.backlog_segments, 0,
-        "nothing waits for what is not to be"
+        "there is no backlog while tiering is off"
     );
-    // What is not in the tier stays, whatever local retention says.
+    // Records that are not in the tier are kept, regardless of local retention.
     assert!(
         Some(off.local_start_offset) <= off.tier_end_offset,
         "{off:?}"
@@ -100,7 +100,7 @@ async fn local_retention_and_segment_size_follow_their_settings() {
         "without a bound everything stays"
     );
     harness.configure("t", local(5 * SEGMENT_BYTES, -1)).await;
-    // The start moves first, and the files go once that is durable, one by one.
+    // The local start moves first. Once that is durable, the files are deleted one by one.
     let some = harness
         .settle_if("t", |part| part.local_bytes <= 7 * SEGMENT_BYTES)
         .await[0]

@@ -1,4 +1,4 @@
-//! Stores that cannot be a tier's until somebody changes them, or where they are looked for.
+//! Stores that are unusable until an operator fixes them or the tier's URL.
 
 use futures::future::join_all;
 
@@ -7,7 +7,8 @@ use super::*;
 use crate::s3_server::{Fault, Strike};
 use crate::start_broker;
 
-/// What a store says that no waiting mends: no such bucket, the wrong region, no conditional writes, no store at all.
+/// Store errors that retrying cannot fix: no such bucket, wrong region, no conditional writes, or
+/// not a store at all.
 const FOR_GOOD: [Strike; 4] = [
     Strike::Says("NoSuchBucket"),
     Strike::Says("AuthorizationHeaderMalformed"),
@@ -53,7 +54,7 @@ async fn a_new_cluster_is_refused_with_the_stores_own_word_until_the_store_is_me
         let error = format!("{:#}", refused.err().expect("it could never upload"));
         let word = match strike {
             Strike::Says(code) => code,
-            _ => "a web page answers",
+            _ => "received a web page",
         };
         assert!(error.contains(word), "{error}");
         bucket.server.clear_faults();

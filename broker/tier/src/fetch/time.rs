@@ -1,7 +1,7 @@
-//! Time lookups.
+//! Timestamp lookups.
 //!
-//! The timestamps that older releases put into manifests and footers ignore batches with an unset maximum. Objects are
-//! immutable, so a lookup finds such batches by their append times.
+//! The timestamps that older releases wrote to manifests and footers ignore batches with an unset
+//! maximum. Objects are immutable, so a lookup finds such batches by their append times.
 
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -24,16 +24,17 @@ struct Lookup {
 }
 
 impl Lookup {
-    /// Whether records that were appended no later than this may match although no index says so.
+    /// Returns whether records appended no later than this time may match although the index does
+    /// not show it.
     fn may_match_unset(&self, latest_append_ms: Option<i64>) -> bool {
         latest_append_ms.is_none_or(|ms| ms.saturating_add(UNSET_AHEAD_MS_MAX) >= self.timestamp_ms)
     }
 }
 
 impl Tier {
-    /// First record at or after `from` with a timestamp of at least `timestamp_ms`: its offset and its timestamp.
-    /// Opens only objects and batches that may hold it, each batch within `decoded_bytes_max`, and one at a time over all
-    /// lookups. Skips damaged records.
+    /// Returns the offset and timestamp of the first record at or after `from` whose timestamp is
+    /// at least `timestamp_ms`. Opens only candidate objects and batches. Decodes each batch within
+    /// `decoded_bytes_max`, and only one at a time across all lookups. Skips damaged records.
     pub async fn find_time(
         &self,
         key: PartitionKey,
@@ -85,7 +86,7 @@ impl Tier {
         let object = self.object(manifest, entry).await;
         match object.find_time(lookup, may_be_unset).await {
             Err(TierError::DataLoss { range, object, .. }) => {
-                tracing::warn!(?range, object, "a search by time passed over what is lost");
+                tracing::warn!(?range, object, "a timestamp lookup skipped lost records");
                 Ok(None)
             }
             found => found,
@@ -103,7 +104,7 @@ impl Object<'_> {
         let mut at = self.offset_of(self.locate(lookup.from).0);
         if may_be_unset {
             at = at.max(self.locate_append(lookup).min(indexed));
-            // An index that stops rising is the trace of a producer that sets no maximum.
+            // An index whose timestamps stop rising suggests a producer that sets no maximum.
             let last_rise = self.offset_of(self.locate_time(indexed_max_ms));
             for start in [at, last_rise] {
                 at = at.max(start);
@@ -147,7 +148,7 @@ impl Object<'_> {
                 rest = rest.slice(header.size_bytes..);
             }
             if *at != slice.next_offset {
-                return Err(self.loss(*at..limit, "does not verify"));
+                return Err(self.loss(*at..limit, "fails verification"));
             }
         }
         Ok(None)
@@ -158,7 +159,7 @@ impl Object<'_> {
         footer.map_or(IndexPlace::FIRST, |footer| footer.locate_time(timestamp_ms))
     }
 
-    /// A batch before which all records were appended too early to match.
+    /// Returns the offset of a batch before which all records were appended too early to match.
     fn locate_append(&self, lookup: &Lookup) -> Offset {
         let marks = self.footer.iter().flat_map(|footer| &footer.append_marks);
         let earlier = marks.take_while(|(_, ms)| !lookup.may_match_unset(Some(*ms)));

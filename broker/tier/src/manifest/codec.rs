@@ -1,4 +1,4 @@
-//! Manifests and pages as bytes. What is read is checked: a foreign byte is never taken for a fact.
+//! Encodes and decodes manifests and pages. Decoded input is untrusted and always validated.
 
 use bytes::Bytes;
 use headwater_log::{PartitionKey, crc32c};
@@ -14,7 +14,6 @@ const MANIFEST: [u8; 4] = *b"HWTM";
 const PAGE: [u8; 4] = *b"HWTP";
 
 impl Manifest {
-    /// The object.
     pub fn encode(&self) -> Bytes {
         let message = wire::Manifest {
             cluster: self.cluster.into(),
@@ -40,11 +39,11 @@ impl Manifest {
         frame::encode(MANIFEST, &message)
     }
 
-    /// Reads the object; what is wrong with it, in words, otherwise.
+    /// Decodes and validates a manifest, or describes the problem.
     pub fn decode(bytes: &[u8]) -> Result<Manifest, String> {
         let message: wire::Manifest = frame::decode(MANIFEST, bytes)?;
         if message.pages.len() > PAGES_MAX || message.entries.len() > PAGE_ENTRIES {
-            return Err("names more than a manifest may".to_owned());
+            return Err("has more pages or entries than a manifest allows".to_owned());
         }
         let cluster = uuid(&message.cluster)?;
         let manifest = Manifest {
@@ -71,7 +70,7 @@ impl Manifest {
     }
 }
 
-/// The object of a page, written by `cluster`.
+/// Encodes a page written by `cluster`.
 pub(crate) fn encode_page(entries: &[Entry], cluster: Uuid) -> Bytes {
     let message = wire::Page {
         entries: entries.iter().map(|e| entry(e, cluster)).collect(),
@@ -79,10 +78,10 @@ pub(crate) fn encode_page(entries: &[Entry], cluster: Uuid) -> Bytes {
     frame::encode(PAGE, &message)
 }
 
-/// Reads a page that `page` names; what is wrong with it, in words, otherwise.
+/// Decodes the page that `page` references, or describes the problem.
 pub fn decode_page(bytes: &[u8], page: &PageRef) -> Result<Vec<Entry>, String> {
     if crc32c(bytes) != page.crc {
-        return Err("is another page than the manifest names".to_owned());
+        return Err("does not match the page checksum in the manifest".to_owned());
     }
     let message: wire::Page = frame::decode(PAGE, bytes)?;
     read_entries(&message.entries, page.origin)

@@ -150,7 +150,7 @@ fn segments_go_up_in_order_and_share_a_manifest() {
     assert_eq!(ranges(&first), [(0, 10), (10, 20)], "two at once");
     bench.finish(&first[1]);
     let actions = bench.plan(None, &log, 1);
-    assert!(writes(&actions).is_empty(), "the first is not there yet");
+    assert!(writes(&actions).is_empty(), "the first upload has not finished");
     assert_eq!(ranges(&uploads(&actions)), [(20, 30)]);
     bench.finish(&first[0]);
     let write = writes(&bench.plan(None, &log, 2));
@@ -185,7 +185,7 @@ fn a_failed_upload_is_tried_again_under_another_id_after_a_pause() {
         .partition
         .uploaded(&jobs[0], Err(unavailable()), now(0), 0);
     assert!(bench.plan(None, &log, 1).is_empty());
-    // The answer of the second one, which was forgotten with the first.
+    // The result of the second upload, which was abandoned together with the first.
     bench.finish(&jobs[1]);
     let again = uploads(&bench.plan(None, &log, 1_000));
     assert_eq!(ranges(&again), [(0, 10), (10, 20)]);
@@ -230,7 +230,7 @@ fn after_a_refusal_nothing_goes_on_behind_a_gap() {
         .written(&write, Ok(head(1, 0, 10)), now(1), 0);
     assert!(written.is_some());
     bench.partition.committed(Some("no answer"), now(1), 0);
-    // The second one, which was under way; it has no place as long as the first has none.
+    // The second upload was in flight. It cannot be committed until the first is.
     bench.finish(&jobs[1]);
     let actions = bench.plan(None, &log, 100_000);
     assert!(writes(&actions).is_empty());
@@ -240,7 +240,7 @@ fn after_a_refusal_nothing_goes_on_behind_a_gap() {
 #[test]
 fn behind_a_gap_that_nobody_can_read_the_tier_goes_on() {
     let mut bench = Bench::new(Some(head(4, 0, 10)));
-    // Tiering was off; retention has taken 10 to 30.
+    // Tiering was off, and retention has deleted offsets 10 to 30.
     let gap = log(30, &[(30, 40)]);
     let jobs = uploads(&bench.plan(Some(head(4, 0, 10)), &gap, 0));
     assert_eq!(ranges(&jobs), [(30, 40)]);
@@ -340,7 +340,7 @@ fn a_sweep_goes_by_the_time_as_of_which_the_head_is_known() {
         }
     };
     assert_eq!(as_of(GRACE_MS - 7, GRACE_MS), GRACE_MS - 7);
-    assert_eq!(as_of(u64::MAX, GRACE_MS), GRACE_MS, "alone it is so now");
+    assert_eq!(as_of(u64::MAX, GRACE_MS), GRACE_MS, "a single broker's head is always current");
 }
 
 #[test]
@@ -368,7 +368,7 @@ fn pages_of_a_manifest_that_was_given_up_stay_until_there_is_another_head() {
             _ => None,
         })
     };
-    // The command may still be on its way.
+    // The command may still be in flight.
     assert_eq!(
         spares(&bench.plan(Some(head(1, 0, 10)), &log, GRACE_MS)),
         Some(true)

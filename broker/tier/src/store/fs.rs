@@ -1,11 +1,13 @@
-//! A directory as an object store: the embedded default, and any file system that several brokers share.
+//! A directory as an object store: the embedded default, or any file system that several brokers
+//! share.
 //!
-//! An object is written under `tmp/`, synced, linked to its name, and the folders up to the root are synced: a link is
-//! the one call that takes a name only if it is free, and it shows the whole file or nothing. After power loss between
-//! any two steps the object is absent or whole; what is left under `tmp/` is removed when the store is opened, an hour
-//! after it was last written to. Should a live broker have been that slow, its link finds no file and the upload fails.
+//! An object is written under `tmp/`, synced and hard-linked to its name, and then its directories
+//! are synced up to the root. A link is the only call that takes a name only if it is free, and it
+//! publishes the file atomically. After power loss at any step, the object is either absent or
+//! complete. Leftovers under `tmp/` are removed when the store is opened, an hour after their last
+//! write. If a live broker was that slow, its link finds no file and the upload fails.
 //!
-//! Folders that become empty go with their last object.
+//! A directory is removed with its last object.
 
 mod list;
 #[cfg(test)]
@@ -25,39 +27,40 @@ use uuid::Uuid;
 
 use super::{Listed, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind, key};
 
-/// How long after its last write a temporary file belongs to nobody.
+/// Age of its last write at which a temporary file is considered abandoned.
 const LEFTOVER_MS: i64 = 60 * 60 * 1000;
 
-/// An upload is synced whenever so many bytes have come together: synced all at once they would hold up the syncs of
-/// the log on the same disk.
+/// An upload is synced after every this many bytes. One large sync would delay the log's syncs on
+/// the same disk.
 const UNSYNCED_BYTES_MAX: u64 = 16 << 20;
 
-/// How often a folder that others remove, being empty, is made again. Each time somebody else has deleted an object.
+/// Maximum attempts to recreate a directory that concurrent deletions remove because it is empty.
 const FOLDER_ATTEMPTS_MAX: u32 = 16;
 
-/// "Permission denied" by the operating system: of folders, and never of hard links as such.
+/// The errno for "Permission denied". It concerns directory permissions, never missing support for
+/// hard links.
 const EACCES: i32 = 13;
 
-/// What a file store needs of those who run it.
+/// The services that a file store needs from its runtime.
 pub trait FsHost: Send + Sync + 'static {
-    /// Runs work that waits for the disk, now or on another thread, or drops it.
+    /// Runs blocking work, inline or on another thread. May also drop it.
     fn run(&self, work: Box<dyn FnOnce() + Send>);
 
-    /// When the file at this path of the disk was last written to, by the file system's clock, in milliseconds since
-    /// the epoch; `None` if that is not known.
+    /// Returns a file's modification time by the file system's clock, in milliseconds since the
+    /// Unix epoch, or `None` if unknown.
     fn modified_ms(&self, path: &Path) -> io::Result<Option<i64>>;
 }
 
-/// Tells when a file was last written to.
+/// Returns a file's modification time.
 type ModifiedMs = dyn Fn(&Path) -> Option<i64> + Send + Sync;
 
-/// A host that runs the work where it stands, for simulators, tools and tests.
+/// A host that runs work on the calling thread, for simulators, tools and tests.
 pub struct Inline {
     modified_ms: Box<ModifiedMs>,
 }
 
 impl Inline {
-    /// With the times that files are to have.
+    /// Creates a host that gets modification times from `modified_ms`.
     pub fn new(modified_ms: impl Fn(&Path) -> Option<i64> + Send + Sync + 'static) -> Inline {
         Inline {
             modified_ms: Box::new(modified_ms),
@@ -75,7 +78,7 @@ impl FsHost for Inline {
     }
 }
 
-/// A directory as an object store. A clone is the same store.
+/// A directory as an object store. Clones share the same store.
 #[derive(Clone)]
 pub struct FsStore {
     inner: Arc<Inner>,
@@ -84,13 +87,13 @@ pub struct FsStore {
 struct Inner {
     disk: Arc<dyn Disk>,
     host: Arc<dyn FsHost>,
-    /// Names of temporary files begin with it: no other opening of the store has it.
+    /// Prefix of temporary file names, unique to this instance of the store.
     owner: Uuid,
     temporaries: AtomicU64,
 }
 
 impl FsStore {
-    /// Opens the directory that `disk` is and removes what crashes have left in it. Waits for the disk. `owner` is to be
+    /// Opens the store on `disk` and removes the leftovers of crashes. Blocking. `owner` must be
     /// random.
     pub fn open(disk: Arc<dyn Disk>, host: Arc<dyn FsHost>, owner: Uuid) -> FsStore {
         let inner = Inner {
@@ -99,9 +102,10 @@ impl FsStore {
             owner,
             temporaries: AtomicU64::new(0),
         };
-        // What is there can be read without it: from a full disk, and from one that nobody may write to.
+        // A failed cleanup is not fatal: reads must still work on a full or read-only disk.
         if let Err(error) = inner.clear_leftovers() {
-            tracing::info!(%error, "what uploads have left behind stays until the directory is opened again");
+            tracing::info!(%error, "cannot remove leftover temporary files; will retry when the directory is next \
+                 opened");
         }
         FsStore {
             inner: Arc::new(inner),
@@ -118,7 +122,7 @@ impl FsStore {
     }
 }
 
-/// Lets the host run the work.
+/// Runs blocking work on the host.
 async fn run<T: Send + 'static>(
     inner: &Arc<Inner>,
     action: &'static str,
@@ -128,7 +132,7 @@ async fn run<T: Send + 'static>(
     let (done, result) = oneshot::channel();
     let worker = inner.clone();
     inner.host.run(Box::new(move || {
-        // Whoever asked may have gone.
+        // The caller may have been cancelled.
         drop(done.send(work(&worker)));
     }));
     match result.await {
@@ -146,13 +150,13 @@ async fn run<T: Send + 'static>(
 }
 
 impl Inner {
-    /// Removes temporary files of those who have crashed. They may be of others who share the directory: the age by the
-    /// file system's own clock tells.
+    /// Removes the temporary files of crashed processes. Other processes may share the directory,
+    /// so this goes by age on the file system's clock.
     fn clear_leftovers(&self) -> io::Result<()> {
         let folder = Path::new(key::TEMPORARIES);
         self.disk.create_dir_all(folder)?;
         self.disk.sync_dir(Path::new(""))?;
-        // A file of now tells what time it is there.
+        // Create a file to read the file system's clock.
         let (now, file) = self.temporary()?;
         let written = file.write_at(&[b"now"], 0);
         let cleared = written.and_then(|()| self.clear_older_than(&now, folder));
@@ -168,24 +172,24 @@ impl Inner {
             }
             let age_ms = match (now_ms, self.host.modified_ms(&path)) {
                 (Some(now_ms), Ok(Some(modified_ms))) => now_ms.saturating_sub(modified_ms),
-                // Not known, or taken away at this moment.
+                // The time is unknown, or the file was just removed.
                 _ => continue,
             };
             if LEFTOVER_MS <= age_ms {
-                tracing::info!(file = %path.display(), age_ms, "removing what an upload left behind");
+                tracing::info!(file = %path.display(), age_ms, "removing a leftover temporary file");
                 self.remove_if_there(&path)?;
             }
         }
         Ok(())
     }
 
-    /// A new file for an object that has no name yet.
+    /// Creates a temporary file for a new object.
     fn temporary(&self) -> io::Result<(PathBuf, Arc<dyn DiskFile>)> {
         let number = self.temporaries.fetch_add(1, Ordering::Relaxed);
         let folder = Path::new(key::TEMPORARIES);
         let path = folder.join(format!("{}-{number}", self.owner));
         let file = match self.disk.open(&path, true) {
-            // It could not be made when the directory was opened.
+            // The directory could not be created when the store was opened.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 self.disk.create_dir_all(folder)?;
                 self.disk.open(&path, true)?
@@ -195,7 +199,7 @@ impl Inner {
         Ok((path, file))
     }
 
-    /// Gives a synced file its name, durably. The temporary name is gone afterwards, whatever the result.
+    /// Durably links a synced file to its key. Removes the temporary name in any case.
     fn publish(&self, temporary: &Path, key: &str) -> io::Result<()> {
         let path = Path::new(key);
         let published = self.link(temporary, path).and_then(|()| {
@@ -203,9 +207,9 @@ impl Inner {
                 .skip(1)
                 .try_for_each(|folder| self.disk.sync_dir(folder))
         });
-        // The object counts without this; a leftover goes when the store is opened.
+        // The object is valid regardless. A leftover is removed when the store is next opened.
         if let Err(error) = self.remove_if_there(temporary) {
-            tracing::debug!(file = %temporary.display(), %error, "a temporary file is left behind");
+            tracing::debug!(file = %temporary.display(), %error, "cannot remove a temporary file");
         }
         published
     }
@@ -227,7 +231,7 @@ impl Inner {
     }
 
     fn put_if_absent(&self, key: &str, bytes: &[u8]) -> io::Result<()> {
-        // Saves the writing; the link decides.
+        // Only an optimization to skip the write: the link is the real check.
         if self.disk.exists(Path::new(key)).unwrap_or(false) {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
@@ -267,13 +271,14 @@ impl Inner {
         let folders = path.ancestors().skip(1);
         for (above, folder) in folders.enumerate() {
             if above == 0 {
-                // An object that was deleted stays so. Others may have removed the folder by now.
+                // Make the deletion durable. Another process may have removed the directory by now.
                 match self.disk.sync_dir(folder) {
                     Err(error) if !is_absent(&error) => return Err(error),
                     _ => {}
                 }
             }
-            // Not empty, most often. An empty folder that power loss brings back hurts nobody.
+            // This usually fails because the directory is not empty. An empty directory restored by
+            // power loss is harmless.
             if folder == Path::new("") || self.disk.remove_dir(folder).is_err() {
                 break;
             }
@@ -351,7 +356,7 @@ impl Store for FsStore {
     }
 }
 
-/// An object on its way. `unsynced_bytes <= length`.
+/// An object being written. `unsynced_bytes <= length`.
 struct FsWriter {
     inner: Arc<Inner>,
     key: String,
@@ -396,7 +401,7 @@ impl ObjectWriter for FsWriter {
         let (file, key, mut leftover) = (self.file.clone(), self.key.clone(), self.leftover.take());
         let close = move |inner: &Inner| {
             file.sync()?;
-            // From here on it is removed by that.
+            // From here on, `publish` removes the temporary file.
             let Some(temporary) = leftover.path.take() else {
                 return Err(io::ErrorKind::NotFound.into());
             };
@@ -424,8 +429,9 @@ fn is_absent(error: &io::Error) -> bool {
     )
 }
 
-/// A file system without hard links says "not permitted" of the link, where the file itself could just be written. That
-/// a folder may not be written to is told by another number, and may pass.
+/// Maps a link error to `Unsupported` if the file system has no hard links, which it reports as
+/// "not permitted". A directory without write permission gives `EACCES` instead, which may be
+/// transient.
 fn no_hard_links(error: io::Error) -> io::Error {
     let is_meant = match error.kind() {
         io::ErrorKind::PermissionDenied => error.raw_os_error() != Some(EACCES),
@@ -435,27 +441,29 @@ fn no_hard_links(error: io::Error) -> io::Error {
         true => io::Error::new(
             io::ErrorKind::Unsupported,
             format!(
-                "the file system makes no hard links ({error}), and without them two brokers could write one object; \
-                 use a directory on one that does, or an object store"
+                "the file system does not support hard links ({error}), which stop two brokers \
+                 from writing the same object; use a directory on one that does, or an object \
+                 store"
             ),
         ),
         false => error,
     }
 }
 
-/// That an object has the name which a folder was to have is no taken key.
+/// Maps the error for an object that has a needed directory's name, so that it does not look like a
+/// taken key.
 fn not_a_folder(error: io::Error) -> io::Error {
     match error.kind() {
         io::ErrorKind::AlreadyExists | io::ErrorKind::NotADirectory => io::Error::new(
             io::ErrorKind::InvalidInput,
-            "an object has the name of a folder",
+            "an object has the name of a directory",
         ),
         _ => error,
     }
 }
 
 impl StoreError {
-    /// What an error of the operating system means, of an object in a directory.
+    /// Converts an I/O error on an object in a directory.
     pub fn of_disk(action: &'static str, key: &str, error: &io::Error) -> StoreError {
         let kind = match error.kind() {
             io::ErrorKind::NotFound
@@ -468,7 +476,7 @@ impl StoreError {
             io::ErrorKind::Unsupported => StoreErrorKind::Unsupported,
             io::ErrorKind::InvalidInput => StoreErrorKind::Other,
             _ if is_full(error) => StoreErrorKind::Full,
-            // A broken disk, a server that does not answer: somebody will see to it.
+            // A failing disk or an unresponsive server: treat it as transient.
             _ => StoreErrorKind::Unavailable,
         };
         StoreError::new(kind, action, key, error.to_string())

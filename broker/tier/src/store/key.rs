@@ -1,17 +1,18 @@
-//! Which keys there may be: those that every store takes as they are.
+//! Validates keys against the subset that every store accepts unchanged.
 
 use super::{StoreError, StoreErrorKind};
 
-/// S3 takes 1,024 bytes, of which the prefix in the bucket may have 256 and a slash.
+/// S3 allows 1,024 bytes, of which the bucket prefix may use 256 plus a slash.
 const KEY_BYTES_MAX: usize = 767;
 
-/// What file systems take for one name.
+/// The file name limit of common file systems.
 const NAME_BYTES_MAX: usize = 255;
 
-/// The folder of a file store in which objects are written before they have their names.
+/// The directory in which a file store writes objects before they are linked to their keys.
 pub(super) const TEMPORARIES: &str = "tmp";
 
-/// Refuses a key that a store might read otherwise: `a//b`, `../a`, a name of more than 255 bytes.
+/// Rejects a key that a store might interpret differently, such as `a//b`, `../a` or a name of more
+/// than 255 bytes.
 pub(super) fn check(action: &'static str, key: &str) -> Result<(), StoreError> {
     let mut names = key.split('/');
     if key.len() <= KEY_BYTES_MAX && names.all(is_name) && first(key) != TEMPORARIES {

@@ -1,4 +1,5 @@
-//! What the tier needs of an object store: one small trait, so that the simulator runs the tier's very code.
+//! The tier's object store abstraction: one small trait that lets the simulator run the production
+//! code.
 
 mod fs;
 mod key;
@@ -15,27 +16,31 @@ use bytes::Bytes;
 
 use crate::limits::LIST_PAGE;
 
-/// An object store. Nothing here retries or times out: the shell puts that on, or the caller tries again later.
+/// An object store. It has no retries or timeouts: the shell adds those, or the caller retries
+/// later.
 ///
-/// An error says nothing about the effect: a put that failed may have happened, now or later. Hence keys are never used
-/// twice ([`Store::create`]) or are taken once by whoever comes first ([`Store::put_if_absent`]).
+/// An error says nothing about the effect: a failed put may have been applied, now or later. Keys
+/// are therefore never reused ([`Store::create`]), or are taken once by the first writer
+/// ([`Store::put_if_absent`]).
 #[async_trait]
 pub trait Store: Send + Sync + 'static {
-    /// Begins a new object. Nothing is visible under the key before [`ObjectWriter::close`] has returned.
+    /// Starts a new object. Nothing is visible under the key until [`ObjectWriter::close`] has
+    /// returned.
     async fn create(&self, key: &str) -> Result<Box<dyn ObjectWriter>, StoreError>;
 
-    /// Writes a small object if the key is free; [`StoreErrorKind::Exists`] otherwise. Durable when this returns.
-    /// Where requests are retried below this trait, `Exists` may be told of what this very call has put.
+    /// Durably writes a small object, or fails with [`StoreErrorKind::Exists`] if the key is taken.
+    /// If a lower layer retries requests, `Exists` may refer to this call's own write.
     async fn put_if_absent(&self, key: &str, bytes: Bytes) -> Result<(), StoreError>;
 
-    /// Bytes of an object; fewer than asked for only at its end, none behind it.
+    /// Reads a range of an object. The result is shorter only at the object's end, and empty past
+    /// it.
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError>;
 
-    /// What the store says of an object.
+    /// Returns an object's metadata.
     async fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError>;
 
-    /// Objects whose key begins with `prefix`, folders included, in the order of their keys, behind `after`; at most
-    /// `limit`. May lag behind what was written or deleted.
+    /// Recursively lists at most `limit` objects whose key starts with `prefix` and sorts after
+    /// `after`, in key order. May lag behind writes and deletions.
     async fn list(
         &self,
         prefix: &str,
@@ -43,15 +48,15 @@ pub trait Store: Send + Sync + 'static {
         limit: usize,
     ) -> Result<Vec<Listed>, StoreError>;
 
-    /// Names directly below `prefix`, which is empty or ends with a slash, that have objects below them; sorted. A store that
-    /// keeps empty folders may name these, too.
+    /// Returns the sorted names directly under `prefix` that contain objects. `prefix` must be
+    /// empty or end with a slash. A store with real directories may also return empty ones.
     async fn folders(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
         let mut names = Vec::new();
         let mut after: Option<String> = None;
         while let Some(first) = self.list(prefix, after.as_deref(), 1).await?.pop() {
             let rest = first.key.strip_prefix(prefix).unwrap_or_default();
             match rest.split_once('/') {
-                // `0` is the character behind the slash: behind everything in the folder.
+                // `0` is the character after `/`, so this skips the whole directory.
                 Some((name, _)) => {
                     after = Some(format!("{prefix}{name}0"));
                     names.push(name.to_owned());
@@ -63,58 +68,53 @@ pub trait Store: Send + Sync + 'static {
         Ok(names)
     }
 
-    /// Deletes an object; one that is not there is no error.
+    /// Deletes an object. A missing object is not an error.
     async fn delete(&self, key: &str) -> Result<(), StoreError>;
 }
 
-/// An object that is being written. Dropped without a word it is given up.
+/// An object being written. Dropping it aborts the write.
 #[async_trait]
 pub trait ObjectWriter: Send {
-    /// Adds bytes at the end.
+    /// Appends bytes.
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError>;
 
     /// Makes the object visible and durable.
     async fn close(self: Box<Self>) -> Result<(), StoreError>;
 
-    /// Gives the object up, as far as the store can forget it.
+    /// Aborts the write and discards its data, as far as the store allows.
     async fn abort(self: Box<Self>);
 }
 
-/// What a store says of an object.
+/// The metadata of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ObjectMeta {
-    /// Its length.
     pub size_bytes: u64,
-    /// When it was written by the store's own clock, in milliseconds since the epoch, to the second at least; `None` if
-    /// the store does not say.
+    /// Modification time by the store's clock, in milliseconds since the Unix epoch, accurate to at
+    /// least a second. `None` if the store does not report it.
     pub modified_ms: Option<i64>,
 }
 
-/// An object of a listing.
+/// An entry of a listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listed {
-    /// Its key.
     pub key: String,
-    /// What the store says of it.
     pub meta: ObjectMeta,
 }
 
-/// Why a store did not do as asked.
+/// The error of a failed store request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{action} {key}: {detail}")]
 pub struct StoreError {
-    /// What kind of trouble.
     pub kind: StoreErrorKind,
-    /// What was tried, as a verb.
+    /// The failed operation, as a verb.
     pub action: &'static str,
-    /// On which object.
     pub key: String,
-    /// What the store said; never a credential.
+    /// The store's message. Never contains a credential.
     pub detail: String,
 }
 
 impl StoreError {
-    /// An error; `detail` must hold no credential.
+    /// Creates an error. `detail` must not contain a credential.
     pub fn new(
         kind: StoreErrorKind,
         action: &'static str,
@@ -130,44 +130,44 @@ impl StoreError {
         }
     }
 
-    /// Whether the same may go well later, without anybody changing anything.
+    /// Returns whether a retry may succeed without an operator's action.
     pub fn is_passing(&self) -> bool {
         use StoreErrorKind::{Full, Throttled, Unavailable};
         matches!(self.kind, Throttled | Unavailable | Full)
     }
 
-    /// Whether the store cannot be a tier's until somebody changes it, or where it is looked for.
+    /// Returns whether the store is unusable until an operator changes it or its URL.
     pub fn is_lasting(&self) -> bool {
         use StoreErrorKind::{NoStore, Unsupported};
         matches!(self.kind, NoStore | Unsupported)
     }
 }
 
-/// Kinds of trouble that are acted upon differently.
+/// Categories of store errors that are handled differently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StoreErrorKind {
     /// There is no such object.
     NotFound,
     /// The key is taken.
     Exists,
-    /// The store asks for fewer requests.
+    /// The store is rate-limiting requests.
     Throttled,
-    /// No answer, or none in time, or the store is unwell.
+    /// No response, a timeout, or a server error.
     Unavailable,
-    /// The store has no room left. It may come to have some: what is deleted makes room.
+    /// The store is out of space. Deletions may free some.
     Full,
-    /// The credentials do not allow it, are wrong, or are not there yet.
+    /// The credentials lack permission, are wrong, or are missing.
     Denied,
-    /// There is no such bucket at this place, or what answers there is no object store.
+    /// The bucket does not exist, or the endpoint is not an object store.
     NoStore,
-    /// The store cannot do this at all.
+    /// The store does not support the operation.
     Unsupported,
-    /// Anything else, of one object or request.
+    /// Any other error of a single object or request.
     Other,
 }
 
 impl StoreErrorKind {
-    /// A stable word, for metrics.
+    /// Returns a stable label for metrics.
     pub fn reason(self) -> &'static str {
         match self {
             StoreErrorKind::NotFound => "not_found",
@@ -183,7 +183,7 @@ impl StoreErrorKind {
     }
 }
 
-/// Every key below a prefix, page by page.
+/// Lists all keys under a prefix, page by page.
 pub(crate) async fn list_all(store: &dyn Store, prefix: &str) -> Result<Vec<String>, StoreError> {
     let mut keys: Vec<String> = Vec::new();
     loop {

@@ -20,33 +20,32 @@ use super::{Listed, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind,
 /// opendal's name for Azure Blob Storage.
 const AZBLOB: &str = "azblob";
 
-/// What stores give on one page of a listing at most.
+/// Maximum page size of a listing in the supported stores.
 const PAGE_OBJECTS_MAX: usize = 1000;
 
-/// Bytes of a store's words that are kept: some answer with whole pages of HTML.
+/// Maximum length of a store's error message to keep. Some return whole HTML pages.
 const DETAIL_BYTES_MAX: usize = 512;
 
-/// How objects are streamed out.
+/// Options for multipart uploads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteOptions {
-    /// Size of a part, in bytes; a smaller object is sent in one request. S3 and GCS want 5 MiB or more.
+    /// Part size. A smaller object is sent in one request. S3 and GCS require at least 5 MiB.
     pub chunk_bytes: usize,
-    /// Parts of one object that are on their way at once. So many parts, and one more, are held in memory.
+    /// Maximum parts of one object in flight. One more than this is held in memory.
     pub concurrent: usize,
 }
 
-/// What a store has said of itself and not of an object: opendal, which knows only objects, has no kinds for it. Whoever
-/// sends the requests gives it as the source of opendal's error.
+/// An error about the store itself and not an object, for which opendal has no kinds. The transport
+/// attaches it as the source of opendal's error.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{said}")]
+#[error("{message}")]
 pub struct Verdict {
-    /// What kind of trouble.
     pub kind: StoreErrorKind,
-    /// In the store's own words; never a credential.
+    /// The store's message. Never contains a credential.
     pub said: String,
 }
 
-/// An object store that opendal speaks with.
+/// An object store accessed through opendal.
 pub struct ObjectStore {
     operator: Operator,
     options: WriteOptions,
@@ -54,8 +53,8 @@ pub struct ObjectStore {
 }
 
 impl ObjectStore {
-    /// Takes an operator with the layers that are wanted. [`StoreErrorKind::Unsupported`] if the store cannot do what
-    /// the tier stands upon: take a key only once, and list all below a prefix in order.
+    /// Wraps an operator that already has its layers. Fails with [`StoreErrorKind::Unsupported`] if
+    /// the store lacks what the tier needs: conditional writes, and ordered recursive listings.
     pub fn new(operator: Operator, options: WriteOptions) -> Result<ObjectStore, StoreError> {
         let can = operator.info().capability();
         let missing = [
@@ -69,7 +68,8 @@ impl ObjectStore {
         for (has, what) in missing {
             if !has {
                 let detail = format!(
-                    "it cannot {what}, without which two brokers could undo each other's work: take another kind of store"
+                    "the store cannot {what}, so two brokers could overwrite each other's work: \
+                     use another kind of store"
                 );
                 let scheme = operator.info().scheme();
                 return Err(StoreError::new(
@@ -98,7 +98,7 @@ impl ObjectStore {
             return Ok(lister);
         }
         let limit = match after {
-            // All before that key come first.
+            // The store returns all earlier keys first, so use full pages.
             Some(_) if !can_start => PAGE_OBJECTS_MAX,
             _ => limit.clamp(1, PAGE_OBJECTS_MAX),
         };
@@ -111,8 +111,8 @@ impl ObjectStore {
         self.operator.lister_options(prefix, options).await
     }
 
-    /// Azure accounts with a hierarchical namespace list folders as objects without bytes. An object of ours without any
-    /// has a checksum.
+    /// Azure accounts with a hierarchical namespace list directories as empty objects. Our empty
+    /// objects differ by having a checksum.
     fn is_object(&self, metadata: &Metadata) -> bool {
         let has_checksum = || metadata.content_md5().is_some_and(|sum| !sum.is_empty());
         metadata.is_file()
@@ -142,7 +142,8 @@ impl Store for ObjectStore {
                 bytes: Vec::new(),
             }));
         }
-        // No condition: the key is nobody else's, and a repeated request must not trip over the one before it.
+        // No precondition: the key is unique, and a retry must not conflict with its own earlier
+        // attempt.
         let options = options::WriteOptions {
             chunk: Some(self.options.chunk_bytes),
             concurrent: self.options.concurrent,
@@ -214,11 +215,11 @@ impl Store for ObjectStore {
         while listed.len() < limit
             && let Some(entry) = lister.try_next().await.map_err(failed)?
         {
-            // A store without folders may show what other programs put there as such.
+            // A store without directories may list the directory placeholders of other programs.
             if !self.is_object(entry.metadata()) || !entry.path().starts_with(prefix) {
                 continue;
             }
-            // For those that cannot start behind a key.
+            // For stores that cannot start a listing after a key.
             if after.is_some_and(|after| entry.path() <= after) {
                 continue;
             }
@@ -263,7 +264,7 @@ impl Store for ObjectStore {
     }
 }
 
-/// Sends an object in parts.
+/// Uploads an object in parts.
 struct PartsWriter {
     writer: opendal::Writer,
     key: String,
@@ -280,7 +281,8 @@ impl ObjectWriter for PartsWriter {
         match self.writer.close().await {
             Ok(_) => Ok(()),
             Err(error) => {
-                // The parts cost money until they are told to go. It may be closed all the same: nobody reads it.
+                // Uploaded parts cost money until they are aborted. If the object was completed
+                // after all, nothing references it.
                 let _ = self.writer.abort().await;
                 Err(of_upload("close", &self.key, &error))
             }
@@ -292,13 +294,14 @@ impl ObjectWriter for PartsWriter {
             tracing::debug!(
                 key = self.key,
                 error = detail(&error),
-                "parts are left behind"
+                "cannot abort a multipart upload; its parts remain in the store"
             );
         }
     }
 }
 
-/// An error of an upload. That it is unknown means that an earlier request, the answer to which was lost, has ended it.
+/// Converts a multipart upload error. `NotFound` means that an earlier request, whose response was
+/// lost, already ended the upload.
 fn of_upload(action: &'static str, key: &str, error: &opendal::Error) -> StoreError {
     let mut told = told(action, key, error);
     if told.kind == StoreErrorKind::NotFound {
@@ -307,7 +310,8 @@ fn of_upload(action: &'static str, key: &str, error: &opendal::Error) -> StoreEr
     told
 }
 
-/// For a store that takes an object only whole: memory, which holds it anyway.
+/// A writer for stores without multipart uploads. That is only the memory store, so buffering costs
+/// nothing.
 struct WholeWriter {
     operator: Operator,
     key: String,
@@ -317,7 +321,7 @@ struct WholeWriter {
 #[async_trait]
 impl ObjectWriter for WholeWriter {
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError> {
-        // Reading a buffer of opendal that has an empty piece never ends (0.59.5).
+        // opendal 0.59.5 loops forever when reading a buffer that has an empty piece.
         if !bytes.is_empty() {
             self.bytes.push(bytes);
         }
@@ -333,9 +337,10 @@ impl ObjectWriter for WholeWriter {
     async fn abort(self: Box<Self>) {}
 }
 
-/// Whether it may be that the range goes past the end, which is an error of some kind to each store; the length tells.
-/// opendal has kinds of its own neither for bytes that are missing at the end nor, of Azure and Google, for a range
-/// behind it; the suite watches the words. The last are of azurite's answers, which may hold nothing, and a range of less.
+/// Returns whether the error may mean that the range extends past the object's end, which the
+/// caller then checks against its length. opendal has no error kind for a short read, nor for an
+/// invalid range on Azure and Google, so this matches the message text; the suite tests it. The
+/// last pattern is for Azurite's empty responses.
 fn may_be_short(error: &opendal::Error) -> bool {
     let words = [
         "reader got too little data",
@@ -343,7 +348,7 @@ fn may_be_short(error: &opendal::Error) -> bool {
         "end is less than start",
     ];
     error.kind() == ErrorKind::RangeNotSatisfied
-        || words.iter().any(|words| error.message().contains(words))
+        || words.iter().any(|pattern| error.message().contains(pattern))
 }
 
 fn meta(metadata: &Metadata) -> ObjectMeta {
@@ -367,16 +372,16 @@ fn told(action: &'static str, key: &str, error: &opendal::Error) -> StoreError {
         ErrorKind::PermissionDenied => StoreErrorKind::Denied,
         ErrorKind::Unsupported => StoreErrorKind::Unsupported,
         ErrorKind::ConfigInvalid => StoreErrorKind::NoStore,
-        // Two requests for one key at once: whoever comes again learns how it ended.
+        // Concurrent requests for one key. A retry learns the outcome.
         ErrorKind::Conflict => StoreErrorKind::Unavailable,
-        // No answer, or one without a verdict: the store is unwell.
+        // No response, or an unclassified one: treat the store as unavailable.
         ErrorKind::Unexpected => StoreErrorKind::Unavailable,
         _ => StoreErrorKind::Other,
     };
     StoreError::new(kind, action, key, detail(error))
 }
 
-/// What was said, without the request: its address and headers may carry a signature.
+/// Formats the error without its request, whose URL and headers may contain a signature.
 fn detail(error: &opendal::Error) -> String {
     let mut detail = match error.message() {
         "" => error.kind().to_string(),

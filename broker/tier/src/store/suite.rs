@@ -1,8 +1,8 @@
-//! The contract of [`Store`], run against every implementation.
+//! Conformance suite for [`Store`], run against every implementation.
 #![expect(
     clippy::indexing_slicing,
     clippy::unwrap_used,
-    reason = "a broken promise should panic"
+    reason = "a contract violation should panic"
 )]
 
 use std::sync::Arc;
@@ -12,7 +12,8 @@ use futures::future::join_all;
 
 use super::{ObjectMeta, Store, StoreError, StoreErrorKind};
 
-/// Checks one implementation; panics at the first broken promise. `make` returns a store with nothing in it.
+/// Checks one implementation and panics at the first contract violation. `make` returns an empty
+/// store.
 pub async fn run(make: impl AsyncFn() -> Arc<dyn Store>) {
     an_object_is_read_as_it_was_written(&*make().await).await;
     an_object_of_many_parts_is_read_as_it_was_written(&*make().await).await;
@@ -35,7 +36,8 @@ fn kind<T>(result: Result<T, StoreError>) -> Option<StoreErrorKind> {
     result.err().map(|error| error.kind)
 }
 
-/// The two ways to ask for a time may differ in their resolution: HTTP has seconds.
+/// Compares metadata to the second: `stat` and `list` may differ in time resolution, because HTTP
+/// dates have only seconds.
 fn assert_same(one: ObjectMeta, other: ObjectMeta) {
     assert_eq!(one.size_bytes, other.size_bytes);
     let seconds = |meta: ObjectMeta| meta.modified_ms.map(|time| time / 1000);
@@ -178,7 +180,7 @@ async fn of_many_who_want_a_key_one_gets_it(store: &dyn Store) {
     for (result, bytes) in results.into_iter().zip(bytes) {
         match result {
             Ok(()) => assert!(winner.replace(bytes).is_none(), "two got the key"),
-            // The store may also tell the others to come again.
+            // The store may also ask the losers to retry.
             Err(error) => assert!(error.kind == StoreErrorKind::Exists || error.is_passing()),
         }
     }
@@ -215,7 +217,7 @@ async fn a_deleted_object_is_gone_and_its_neighbours_are_not(store: &dyn Store) 
     assert_eq!(keys(store, "a/", None, 10).await, ["a/b/3", "a/c/1"]);
 }
 
-/// In the order of their bytes: '-' and '.' come before '/', which comes before digits and letters.
+/// In byte order: '-' and '.' sort before '/', which sorts before digits and letters.
 const IN_ORDER: [&str; 9] = [
     "a-b/1",
     "a.b",
@@ -238,7 +240,7 @@ async fn a_listing_is_in_the_order_of_the_keys(store: &dyn Store) {
         assert_eq!(keys(store, "", after, 100).await, IN_ORDER[at + 1..]);
         assert_eq!(keys(store, "", None, at).await, IN_ORDER[..at]);
     }
-    // Behind what is no key there.
+    // `after` need not be an existing key.
     assert_eq!(keys(store, "", Some("a/"), 100).await, IN_ORDER[2..]);
     assert_eq!(keys(store, "", Some("a/2"), 100).await, IN_ORDER[5..]);
     assert!(keys(store, "", Some("c"), 100).await.is_empty());

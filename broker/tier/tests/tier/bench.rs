@@ -1,4 +1,4 @@
-//! A partition of batches with known values, and a tier in memory.
+//! Test fixture: a partition of batches with known values, and an in-memory tier.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub(crate) const KEY: PartitionKey = PartitionKey {
 pub(crate) const CLUSTER: Uuid = Uuid::from_u128(0xC1);
 pub(crate) const EPOCH: LeaderEpoch = LeaderEpoch(4);
 
-/// Nothing here waits for a clock or a socket.
+/// Runs a future on a runtime without timers or I/O, which these tests do not need.
 pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().build();
     runtime.unwrap().block_on(future)
@@ -36,11 +36,12 @@ pub(crate) struct Bench {
     pub(crate) tier: Arc<Tier>,
     pub(crate) head: Option<Head>,
     drawn: u128,
-    /// Processes that have taken the objects over.
+    /// Id of the next process that takes over the objects.
     watches: Cell<u128>,
 }
 
-/// Segments of `SEGMENT` records in batches of `BATCH`; the record at an offset has the offset as timestamp.
+/// Segments have `SEGMENT` records in batches of `BATCH`. Each record's timestamp equals its
+/// offset.
 pub(crate) const SEGMENT: u64 = 10;
 pub(crate) const BATCH: u64 = 5;
 
@@ -104,17 +105,18 @@ impl Bench {
         bench
     }
 
-    /// Another broker: nothing is in memory.
+    /// Replaces the tier with one that has empty caches, as on another broker.
     pub(crate) fn forget(&mut self) {
         self.tier = Arc::new(tier(&self.store, 1 << 20));
     }
 
-    /// The watch of a cluster's only broker, of which a process has taken the objects over.
+    /// Takes over the objects as a new process of a single-broker cluster and returns its fence
+    /// watch.
     pub(crate) fn watch(&self) -> FenceWatch {
         self.watch_of(1).unwrap()
     }
 
-    /// The same under this epoch.
+    /// Like `watch`, with the given broker epoch.
     pub(crate) fn watch_of(&self, epoch: u64) -> Result<FenceWatch, TierError> {
         let watch = FenceWatch::default();
         watch.follow(Members::alone());
@@ -127,7 +129,7 @@ impl Bench {
         Ok(watch)
     }
 
-    /// All keys but those of owners.
+    /// Returns all keys except those of owner objects.
     pub(crate) fn keys(&self) -> Vec<String> {
         let owners = keys::owner_prefix(CLUSTER);
         let keys = self.store.keys().into_iter();
@@ -152,7 +154,7 @@ impl Bench {
         block_on(self.tier.upload(&job, &mut Source { end })).unwrap()
     }
 
-    /// Writes a manifest and takes it for the head.
+    /// Writes a manifest and makes it the head.
     pub(crate) fn commit(&mut self, uploaded: Vec<Uploaded>, log_start: u64) -> Head {
         let job = CommitJob {
             key: KEY,
@@ -167,7 +169,7 @@ impl Bench {
         head
     }
 
-    /// So many segments from offset 0 on, `at_once` with each head.
+    /// Uploads `segments` segments from offset 0, committing `per_commit` of them with each head.
     pub(crate) fn fill(&mut self, segments: u64, at_once: usize) {
         let bases: Vec<u64> = (0..segments).map(|n| n * SEGMENT).collect();
         for bases in bases.chunks(at_once) {

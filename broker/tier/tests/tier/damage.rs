@@ -1,4 +1,5 @@
-//! Damage: told for its range alone, never served, found by verifying.
+//! Corruption is reported for the affected range only, is never served, and is detected by
+//! verification.
 
 use bytes::{Bytes, BytesMut};
 use headwater_tier::{Depth, ProblemKind, TierError};
@@ -11,7 +12,8 @@ fn flip(bytes: &Bytes, at: usize) -> Bytes {
     bytes.freeze()
 }
 
-/// Objects around the damaged one read as ever; in it the error names it and a range within it.
+/// Asserts that neighboring objects are readable, and that errors in the corrupt object name it and
+/// a range within it.
 fn check_loss(bench: &Bench, object: &str) {
     assert_eq!(bench.read(0, 10, 1 << 20).unwrap().bytes, bytes(0, 10));
     assert_eq!(bench.read(20, 30, 1 << 20).unwrap().bytes, bytes(20, 30));
@@ -33,7 +35,7 @@ fn check_loss(bench: &Bench, object: &str) {
             Err(error) => panic!("{error}"),
         }
     }
-    // What lies before the damage is given; the trouble shows to whoever reads on.
+    // Batches before the corruption are returned; the next read reports the error.
     let slice = bench.read(0, 30, 1 << 20).unwrap();
     assert_eq!(slice.bytes, bytes(0, slice.next_offset.get()));
 }
@@ -95,7 +97,7 @@ fn a_missing_object_loses_its_range_alone() {
     );
     let number = bench.head.unwrap().number;
     let found = block_on(bench.tier.find_time(KEY, number, at(0), 13, 1 << 20)).unwrap();
-    assert_eq!(found, Some((at(20), 20)), "a search by time passes over it");
+    assert_eq!(found, Some((at(20), 20)), "a timestamp lookup skips the missing object");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Another cluster was restored from this one's objects: what is deleted then, and what is not.
+//! Deletion while another cluster, restored from this one's objects, has a hold on them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,7 +13,7 @@ use crate::sweep::GRACE_MS;
 
 const HOLDER: Uuid = Uuid::from_u128(0xC2);
 
-/// The tier of the cluster that was restored.
+/// Returns the tier of a restored cluster.
 fn restored(bench: &Bench, cluster: Uuid) -> Tier {
     let limits = CacheLimits {
         chunk_bytes: 1,
@@ -22,7 +22,7 @@ fn restored(bench: &Bench, cluster: Uuid) -> Tier {
     Tier::new(Arc::new(bench.store.clone()), cluster, limits)
 }
 
-/// Three segments of which two are garbage, old enough to go; and the number of the head.
+/// Returns a fixture with three segments, two of which are garbage older than the grace period.
 fn with_garbage() -> Bench {
     let mut bench = Bench::new();
     bench.fill(3, 3);
@@ -73,9 +73,9 @@ fn what_another_cluster_holds_stays_and_goes_when_it_is_released() {
 
     let release = |holder| block_on(bench.tier.release_hold(CLUSTER, holder)).unwrap();
     assert!(release(HOLDER));
-    assert!(!release(HOLDER), "it is released");
+    assert!(!release(HOLDER), "the hold is already released");
     bench.store.wait(FENCE_AGE_MS_MAX);
-    assert_eq!(sweep(&mut bench, &watch).unwrap().held, 3, "another holds");
+    assert_eq!(sweep(&mut bench, &watch).unwrap().held, 3, "the other cluster's hold remains");
     assert!(block_on(bench.tier.release_hold(CLUSTER, other.cluster())).unwrap());
     bench.store.wait(FENCE_AGE_MS_MAX);
     let report = sweep(&mut bench, &watch).unwrap();
@@ -135,7 +135,8 @@ fn a_hold_that_was_put_behind_the_last_look_counts_from_the_next_one_on() {
 #[test]
 fn what_was_held_up_behind_its_look_is_not_deleted() {
     let bench = with_garbage();
-    // Each look takes so long that the one before it is too old at the end.
+    // Each clock reading advances the time. With the longer delay, the check is stale by the time
+    // it ends.
     for (pause_ms, is_given_up) in [(FENCE_AGE_MS_MAX / 3, false), (FENCE_AGE_MS_MAX, true)] {
         let watch = bench.watch();
         let clock = Arc::new(AtomicU64::new(bench.store.now_ms()));

@@ -1,4 +1,4 @@
-//! The tier against a store that does as it is told: what goes in comes out, and damage stays where it is.
+//! Tests of the tier against a fault-free store: round trips, and containment of corruption.
 
 mod bench;
 mod damage;

@@ -1,4 +1,5 @@
-//! Another process of the same cluster takes the objects over: on a disk that was attached elsewhere, or on a copy of it.
+//! Takeover of the objects by another process of the same cluster, running on a reattached disk or
+//! a copy of it.
 
 use headwater_log::frame;
 use headwater_log::planted::{self, Bug};
@@ -27,7 +28,8 @@ fn is_superseded<T>(result: &Result<T, TierError>) -> bool {
     matches!(result, Err(TierError::Superseded))
 }
 
-/// The head of a process that goes on beside its successor, and objects of the successor that are older than the grace.
+/// Returns the watch and head number of a process that keeps running after a successor has taken
+/// over and committed a segment.
 fn beside_a_successor(successor_epoch: u64) -> (Bench, FenceWatch, u64) {
     let mut bench = Bench::new();
     let watch = bench.watch_of(5).unwrap();
@@ -42,7 +44,7 @@ fn beside_a_successor(successor_epoch: u64) -> (Bench, FenceWatch, u64) {
 
 #[test]
 fn who_goes_on_beside_a_successor_deletes_nothing_of_it() {
-    // A copy of the data directory may come to the same epoch as the original.
+    // A copy of the data directory may reach the same epoch as the original.
     for successor_epoch in [5, 6] {
         let (mut bench, watch, head) = beside_a_successor(successor_epoch);
         bench.store.wait(GRACE_MS + 1);
@@ -51,7 +53,7 @@ fn who_goes_on_beside_a_successor_deletes_nothing_of_it() {
         assert_eq!(bench.keys(), before);
         let now_ms = bench.store.now_ms();
         let head_checked = block_on(watch.check(&bench.tier, now_ms));
-        assert!(is_superseded(&head_checked), "nor does it commit a head");
+        assert!(is_superseded(&head_checked), "a superseded process must not commit a head");
     }
 }
 
@@ -77,7 +79,7 @@ fn what_a_successor_writes_is_young_until_its_predecessor_has_looked() {
     bench.store.wait(FENCE_AGE_MS_MAX / 2 - 1);
     look(&bench).unwrap();
     let report = bench.sweep_as(&watch, head).unwrap();
-    assert_eq!((report.deleted, report.waiting), (0, 1), "by the last look");
+    assert_eq!((report.deleted, report.waiting), (0, 1), "the cached check still applies");
     bench.store.wait(1);
     assert!(is_superseded(&look(&bench)));
 }
@@ -86,7 +88,7 @@ fn what_a_successor_writes_is_young_until_its_predecessor_has_looked() {
 fn who_was_started_before_the_owner_does_not_take_over_from_it() {
     let bench = Bench::new();
     let successor = bench.watch_of(7).unwrap();
-    // Its store was away until now.
+    // The older process could not reach the store until now.
     assert!(is_superseded(&bench.watch_of(6)));
     assert!(!FenceWatch::default().is_owner() && successor.is_owner());
     block_on(successor.check(&bench.tier, bench.store.now_ms())).unwrap();
@@ -96,7 +98,7 @@ fn who_was_started_before_the_owner_does_not_take_over_from_it() {
 fn an_owner_whose_bytes_are_not_what_was_sent_counts_for_nobody() {
     let bench = Bench::new();
     bench.watch_of(7).unwrap();
-    // An attempt that was read back and given up.
+    // A takeover attempt that failed its read-back and was abandoned.
     let attempt = keys::owner(CLUSTER, 2);
     block_on(bench.tier.store().put_if_absent(&attempt, "x".into())).unwrap();
     assert!(is_superseded(&bench.watch_of(6)));
@@ -129,7 +131,7 @@ fn owners_that_are_long_superseded_go() {
     assert_eq!(owners[0], keys::owner(CLUSTER, 4));
 }
 
-/// A process of one of several brokers, and what it has heard of them.
+/// Returns the owner record of a broker process in a multi-broker cluster.
 fn own(broker: u32, epoch: u64, process: u128) -> Owner {
     let process = Uuid::from_u128(process);
     Owner {
@@ -156,7 +158,7 @@ impl Bench {
         Ok(watch)
     }
 
-    /// Looks anew, however lately it did before.
+    /// Advances the clock past the cached result and runs the fence check.
     fn look(&self, watch: &FenceWatch) -> Result<(), TierError> {
         self.store.wait(FENCE_AGE_MS_MAX);
         block_on(watch.check(&self.tier, self.store.now_ms()))
@@ -171,7 +173,7 @@ fn brokers_of_one_cluster_own_the_objects_beside_each_other() {
         .unwrap();
     let second = members(11, &[(1, 10), (2, 11)]);
     let second = bench.take_over(own(2, 11, 2), second).unwrap();
-    // The first has not heard of the second yet, and then it has.
+    // The first broker learns of the second only after its first check.
     let unknown = bench.look(&first);
     assert!(matches!(
         unknown,
@@ -181,7 +183,8 @@ fn brokers_of_one_cluster_own_the_objects_beside_each_other() {
     bench.look(&first).unwrap();
     bench.look(&second).unwrap();
 
-    // The second broker is started again: its old process gives up, and the first one goes on.
+    // The second broker restarts: its old process is superseded, and the first broker is
+    // unaffected.
     let again = members(13, &[(1, 10), (2, 13)]);
     bench.take_over(own(2, 13, 3), again.clone()).unwrap();
     assert!(is_superseded(&bench.look(&second)));
@@ -191,7 +194,7 @@ fn brokers_of_one_cluster_own_the_objects_beside_each_other() {
 
 #[test]
 fn a_copy_of_the_whole_cluster_takes_the_objects_from_all_its_brokers() {
-    // Both began at the same revision, or the copy alone was started again.
+    // Either both started at the same revision, or only the copy was restarted.
     for original_epoch in [10, 21] {
         let bench = Bench::new();
         let known = members(30, &[(1, original_epoch), (2, original_epoch + 1)]);
@@ -229,12 +232,12 @@ fn an_owner_that_a_version_for_one_broker_has_put_is_that_brokers() {
     let put = frame(*b"HWTN", &[8, 7]);
     let key = keys::owner(CLUSTER, 1);
     block_on(bench.tier.store().put_if_absent(&key, put.clone().into())).unwrap();
-    assert!(is_superseded(&bench.watch_of(6)), "it was started before");
+    assert!(is_superseded(&bench.watch_of(6)), "an older process is superseded");
     let watch = bench.watch_of(8).unwrap();
     bench.look(&watch).unwrap();
     let key = keys::owner(CLUSTER, 3);
     block_on(bench.tier.store().put_if_absent(&key, put.into())).unwrap();
-    assert!(is_superseded(&bench.look(&watch)), "it goes on elsewhere");
+    assert!(is_superseded(&bench.look(&watch)), "the old process is still running on another host");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Reads: limits, time, memory.
+//! Reads: limits, timestamp lookups and memory use.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use headwater_tier::{SegmentSource, TierError, UploadJob, Uploaded};
 
 use crate::bench::{BATCH, Bench, EPOCH, KEY, at, block_on, bytes, tier};
 
-/// A segment of four chunks.
+/// End offset of a segment that spans four chunks.
 const WIDE_END: u64 = 60;
 
 fn wide_batch(base: u64) -> Batch {
@@ -116,7 +116,7 @@ fn what_was_read_ahead_is_read_without_the_store() {
         block_on(bench.tier.read_ahead(KEY, number, at(from), bytes));
     };
 
-    // As many chunks as was asked for, and no more.
+    // Only the requested number of chunks is prefetched.
     fresh(&mut bench);
     let before = reads(&bench);
     ahead(&bench, 0, 2 * CHUNK_BYTES);
@@ -132,7 +132,7 @@ fn what_was_read_ahead_is_read_without_the_store() {
     bench.read(40, 80, 1).unwrap();
     assert!(reads(&bench)[0] > before[0], "this was not read ahead");
 
-    // Over the end of the object, to the next one.
+    // Read-ahead continues into the next object.
     fresh(&mut bench);
     ahead(&bench, 55, CHUNK_BYTES);
     let before = reads(&bench);
@@ -170,7 +170,7 @@ fn searches_take_turns_to_open_what_may_be_large_and_reads_do_not_wait_for_them(
     let other = block_on(tier.opening().lock());
     let mut search = pin!(tier.find_time(KEY, number, at(0), 7, 1 << 20));
     block_on(async {
-        // The store has answered all of it long before.
+        // Enough polls for all store reads to complete.
         for _ in 0..100 {
             assert!(futures::poll!(search.as_mut()).is_pending());
         }

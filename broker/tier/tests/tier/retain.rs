@@ -1,4 +1,4 @@
-//! Total retention, over pages and tail.
+//! Total retention across the pages and the tail of a manifest.
 
 use headwater_log::Now;
 use headwater_log::planted::{self, Bug};
@@ -18,7 +18,8 @@ impl Bench {
         self.retain_beside((1_000, 0), log_start, ms, bytes, wall_ms)
     }
 
-    /// With so many bytes in a local segment from an offset on, which is not sealed.
+    /// Applies retention with an active local segment of `active_bytes` that starts at
+    /// `local_start`.
     fn retain_beside(
         &self,
         (local_start, active_bytes): (u64, u64),
@@ -78,7 +79,7 @@ fn age_takes_whole_segments_and_pages_in_part() {
     for pages_of in [2, 3, 1_000] {
         let mut bench = Bench::with_pages_of(pages_of);
         bench.fill(8, 1);
-        // A segment's records were appended at its end's offset, in milliseconds.
+        // A segment's append time in milliseconds equals its end offset.
         for wall_ms in 0..200 {
             let old = (wall_ms as u64).saturating_sub(50) / SEGMENT * SEGMENT;
             let expected = Some(old.min(80)).filter(|&old| old > 0).map(at);
@@ -95,7 +96,8 @@ fn age_takes_whole_segments_and_pages_in_part() {
 fn what_two_objects_hold_counts_once() {
     let mut bench = Bench::new();
     bench.fill(2, 1);
-    // The segment from 10 on grew after a crash and went up once more; it counts from 20 on.
+    // The segment at offset 10 grew after a crash and was uploaded again. Its new entry starts at
+    // offset 20.
     let mut grown = bench.upload(10);
     grown.entry.start = at(20);
     grown.entry.end = at(25);
@@ -105,14 +107,14 @@ fn what_two_objects_hold_counts_once() {
     assert_eq!(
         bench.retain(0, None, kept, 0),
         None,
-        "one segment and a bit stay"
+        "slightly more than one segment is retained"
     );
     assert_eq!(bench.retain(0, None, Some(segment_bytes), 0), Some(at(10)));
 
     planted::plant(Some(Bug::RetainCountsOverlap));
     let start = bench.retain(0, None, kept, 0);
     planted::plant(None);
-    assert_eq!(start, Some(at(10)), "less than was asked for would stay");
+    assert_eq!(start, Some(at(10)), "the bug retains less than the configured size");
 }
 
 #[test]
@@ -121,9 +123,9 @@ fn what_the_tier_has_of_the_active_segment_counts_once() {
     bench.fill(3, 1);
     let last = bench.entries()[2].segment_bytes;
     let kept = Some(2 * last);
-    // Uploaded when it was sealed, and after a restart the active one again.
+    // The segment was uploaded when sealed and became active again after a restart.
     let start = bench.retain_beside((20, last), 0, None, kept, 0);
-    assert_eq!(start, Some(at(10)), "20..30 is no third segment");
+    assert_eq!(start, Some(at(10)), "20..30 is not counted twice");
     let start = bench.retain_beside((30, last), 0, None, kept, 0);
-    assert_eq!(start, Some(at(20)), "30.. is one");
+    assert_eq!(start, Some(at(20)), "30.. is a separate segment");
 }

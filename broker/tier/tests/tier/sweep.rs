@@ -1,4 +1,4 @@
-//! What is deleted, and what is not.
+//! Garbage collection of unreferenced objects.
 
 use std::collections::HashSet;
 
@@ -38,7 +38,7 @@ fn what_no_head_names_goes_once_it_is_older_than_the_grace() {
     let number = bench.head.unwrap().number;
     let job = bench.sweep_job(&[number], &[]);
     let report = bench.sweep(&job).unwrap();
-    assert_eq!(report.deleted, 0, "all is young");
+    assert_eq!(report.deleted, 0, "all objects are within the grace period");
     assert!(report.waiting > 0);
     bench.store.wait(GRACE_MS + 1);
     let before = bench.keys().len();
@@ -73,7 +73,7 @@ fn a_sweep_that_was_held_up_deletes_nothing() {
     let mut bench = Bench::new();
     bench.fill(1, 1);
     let job = bench.sweep_job(&[1], &[]);
-    // Meanwhile the same process has uploaded this, and it has become the head's.
+    // Meanwhile the same process uploads a segment and commits it.
     let uploaded = bench.upload(10);
     bench.commit(vec![uploaded], 0);
     bench.store.wait(2 * GRACE_MS);
@@ -84,7 +84,7 @@ fn a_sweep_that_was_held_up_deletes_nothing() {
     planted::plant(Some(Bug::SweepHeldUp));
     let swept = bench.sweep(&job);
     planted::plant(None);
-    assert_eq!(swept.unwrap().deleted, 1, "it would take what is named");
+    assert_eq!(swept.unwrap().deleted, 1, "the bug deletes a referenced object");
 }
 
 #[test]

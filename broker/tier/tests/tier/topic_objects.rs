@@ -1,4 +1,4 @@
-//! Objects of a topic, one for each change: the newest stay.
+//! Topic objects: one is written per change, and the newest are kept.
 
 use bytes::Bytes;
 use headwater_tier::bucket::{self, Snapshot};
@@ -8,7 +8,7 @@ use uuid::Uuid;
 use crate::bench::{Bench, CLUSTER, KEY, block_on};
 use crate::sweep::GRACE_MS;
 
-/// How many stay.
+/// Number of topic objects kept.
 const KEPT: u64 = 4;
 
 impl Bench {
@@ -56,7 +56,7 @@ fn all_but_the_newest_few_go_once_they_are_older_than_the_grace() {
         bench.change_topic(revision);
     }
     let report = bench.trim();
-    assert_eq!((report.deleted, report.waiting), (1, 1), "one is young");
+    assert_eq!((report.deleted, report.waiting), (1, 1), "one is within the grace period");
     bench.store.wait(GRACE_MS + 1);
     assert_eq!(bench.trim().deleted, 1);
     bench.store.wait(GRACE_MS + 1);
@@ -106,7 +106,8 @@ fn the_snapshot_that_was_put_last_stays_also_where_others_have_higher_revisions(
         let image = Bytes::from_static(b"image");
         block_on(bench.tier.put_snapshot(&Snapshot { revision, image })).unwrap();
     };
-    // Of a history that another process went on with; then this one was made the owner again.
+    // These snapshots come from a diverged history of another process; this process then became the
+    // owner again.
     (101..120).for_each(put);
     put(5);
     let snapshots = bench.keys().into_iter();

@@ -52,7 +52,7 @@ fn a_number_that_is_taken_is_passed_over_and_the_parent_stays() {
         uploaded: vec![uploaded],
         page: bench.draw(),
     };
-    // Written twice: as if the first answer had been lost.
+    // Written twice, as if the first response had been lost.
     let first = block_on(bench.tier.write_manifest(&job)).unwrap();
     let second = block_on(bench.tier.write_manifest(&job)).unwrap();
     assert_eq!((first.number, second.number), (2, 3));

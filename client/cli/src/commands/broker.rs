@@ -19,7 +19,7 @@ pub(crate) enum Command {
     Replace(ReplaceArgs),
 }
 
-/// A broker, and how to go about it.
+/// Arguments of an operation on one broker.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Broker id, as listed by `headwater cluster brokers`
@@ -43,7 +43,6 @@ pub(crate) struct ReplaceArgs {
     operation: OperationArgs,
 }
 
-/// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     let (admin, _) = session.admin("change the brokers").await?;
     let place = (session, &admin);

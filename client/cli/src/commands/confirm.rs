@@ -1,4 +1,4 @@
-//! Flags of commands that can be previewed and that ask before they act.
+//! Flags of commands that support a dry run and prompt for confirmation.
 
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(crate) struct ConfirmArgs {

@@ -16,7 +16,7 @@ use crate::session::Session;
 use crate::stop::interrupted;
 use crate::units::{parse_count, show_bytes, show_duration, show_many};
 
-/// Lines are gathered up to this size while more records are at hand.
+/// Output is buffered up to this size while more records are available.
 const OUTPUT_BYTES: usize = 256 << 10;
 
 const EXAMPLES: &str = "\
@@ -112,7 +112,6 @@ pub(crate) struct TailArgs {
     output: RecordFormat,
 }
 
-/// Runs `consume`.
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let follow = args.follow || args.group.is_some();
     let (outcome, shown) = consume(args, session).await?;
@@ -125,7 +124,6 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     outcome
 }
 
-/// Runs `tail`.
 pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
     let args = Args {
         topics: args.topics,
@@ -186,12 +184,12 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, Shown)> {
         gone = reader_gone() => Err(gone),
         stopped = interrupted() => Err(stopped),
     };
-    // What was read before a failure or Ctrl-C is shown all the same.
+    // Flush the records read before a failure or Ctrl-C.
     let flushed = shown.pause();
     Ok((outcome.and(flushed), shown))
 }
 
-/// Shows records on stdout.
+/// Prints records to stdout.
 struct Shown {
     renderer: Renderer,
     buffer: Vec<u8>,

@@ -1,4 +1,4 @@
-//! `headwater doctor`: every step between this machine and a stored record.
+//! `headwater doctor`: checks each step from this machine to a stored record.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ use crate::session::Session;
 use crate::talk::Paint;
 use crate::units::{parse_duration, show_duration};
 
-/// Between two looks of `--wait`.
+/// Interval between attempts with `--wait`.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Diagnose the connection to a cluster, step by step
@@ -54,7 +54,7 @@ struct Report {
 }
 
 impl Report {
-    /// Notes a step; `None` if it failed.
+    /// Records a step's outcome. Returns `None` if it failed.
     fn step<T>(
         &mut self,
         step: &'static str,
@@ -82,7 +82,6 @@ impl Report {
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let paint = matches!(args.output.output, Format::Table).then_some(session.talk.out);
     let since = Instant::now();
@@ -199,9 +198,9 @@ async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<((), Strin
     for address in addresses {
         let dialled = tokio::time::timeout(timeout, tokio::net::TcpStream::connect(address)).await;
         match dialled {
-            Ok(Ok(_)) => return Ok(((), format!("{address} answers"))),
+            Ok(Ok(_)) => return Ok(((), format!("{address} accepts connections"))),
             Ok(Err(error)) => faults.push(format!("{address}: {error}")),
-            Err(_) => faults.push(format!("{address}: no answer within {timeout:?}")),
+            Err(_) => faults.push(format!("{address}: no response within {timeout:?}")),
         }
     }
     Err(Failure::new("no connection").why(faults.join("\n")).fix(

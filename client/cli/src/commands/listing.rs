@@ -1,10 +1,10 @@
-//! Lists of what lives in namespaces.
+//! Shared flags of commands that list namespaced objects.
 
 use crate::contexts::Target;
 use crate::output::OutputArgs;
 use crate::session::Session;
 
-/// What a list is of.
+/// Scope and format of a listing.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(crate) struct ListArgs {
     /// Include all namespaces
@@ -15,7 +15,8 @@ pub(crate) struct ListArgs {
 }
 
 impl ListArgs {
-    /// The namespace to list; `None` is all. Says so if nobody has named it in the command.
+    /// Returns the namespace to list, or `None` for all. Prints a note if the namespace did not
+    /// come from `-n`.
     pub(crate) fn namespace(self, session: &Session, target: Target) -> Option<String> {
         let namespace = target.namespace.filter(|_| !self.all_namespaces)?;
         if session.namespace_flag().is_none() {

@@ -39,7 +39,8 @@ pub(super) fn default_kafka(client: SocketAddr) -> SocketAddr {
     }
 }
 
-/// The preferred HTTP address. A moved gRPC port suggests another broker on this machine, which needs the default.
+/// The preferred HTTP address. A non-default gRPC port suggests that another broker on this machine
+/// needs the default HTTP port.
 pub(super) fn default_http(client: SocketAddr) -> SocketAddr {
     if client == CLIENT_DEFAULT {
         HTTP_DEFAULT
@@ -90,7 +91,7 @@ fn parse_address(text: &str) -> Result<SocketAddr, String> {
     address.map_err(|_| "write a port up to 65535, or IP:PORT such as 127.0.0.1:7650".to_owned())
 }
 
-/// The name that this program was called by, so that printed commands can be pasted.
+/// Returns the name this program was invoked by, so that printed commands can be pasted.
 pub(super) fn program() -> String {
     let name = std::env::args_os().next();
     name.map_or("headwater".to_owned(), |name| name.display().to_string())

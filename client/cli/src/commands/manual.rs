@@ -1,4 +1,4 @@
-//! `headwater manual`: the manual pages, for whoever packs the program.
+//! `headwater manual`: generates the manual pages, for packagers.
 
 use std::path::{Path, PathBuf};
 
@@ -7,11 +7,11 @@ use crate::failure::{Failure, Outcome};
 /// Write the manual pages into a directory
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// The directory; made if it is not there
+    /// Output directory; created if missing
     dir: PathBuf,
 }
 
-/// Writes a page for each command, and those of the broker if it is part of this program.
+/// Writes one page per command, plus the broker's pages if it is embedded.
 pub(crate) fn run(args: &Args, program: clap::Command) -> Outcome {
     write(program, &args.dir)?;
     #[cfg(feature = "embedded")]

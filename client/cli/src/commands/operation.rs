@@ -1,4 +1,4 @@
-//! Operations on brokers: what they move first, then a question, then how far they are.
+//! The common flow of broker operations: show the plan, confirm, then report progress.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use crate::output::{Answer, OutputArgs, columns, print};
 use crate::session::Session;
 use crate::units::show_many;
 
-/// How often the progress is looked at.
+/// Interval between progress polls.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Moves that a table shows; the other forms have all.
+/// Maximum moves shown in a table. Other output formats list all.
 const ROWS_MAX: usize = 40;
 
 /// Flags of all operations.
@@ -35,18 +35,19 @@ pub(crate) struct OperationArgs {
     output: OutputArgs,
 }
 
-/// What `--wait` waits for.
+/// The condition that `--wait` waits for.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Until {
-    /// The broker leads only what nobody else can.
+    /// The broker leads only partitions that no other broker can lead.
     Drained(i32),
-    /// Nothing moves any more.
+    /// No reassignment is in progress.
     Moved,
     /// The broker has left the cluster.
     Gone(i32),
 }
 
-/// Shows the plan, asks, and begins. `operate` is told whether only to say what would move.
+/// Shows the plan, prompts for confirmation and starts the operation. The argument of `operate` is
+/// `dry_run`.
 pub(crate) async fn carry_out(
     what: &str,
     args: &OperationArgs,
@@ -100,7 +101,8 @@ async fn wait(session: &Session, admin: &Admin, until: Until) -> Result<(), Erro
     Ok(())
 }
 
-/// How many partitions a broker leads that another one can lead, and how many that none can.
+/// Counts the partitions led by a broker: those that another broker could lead, and those that none
+/// could.
 async fn led_by(admin: &Admin, id: i32) -> Result<(usize, usize), Error> {
     let able = |broker: &&Broker| {
         broker.broker_id != id
@@ -125,7 +127,7 @@ async fn led_by(admin: &Admin, id: i32) -> Result<(usize, usize), Error> {
 }
 
 impl Until {
-    /// What is left to do, if anything is.
+    /// Describes the remaining work. Returns `None` when the condition holds.
     async fn left(self, admin: &Admin) -> Result<Option<String>, Error> {
         match self {
             Until::Drained(id) => {
@@ -149,7 +151,7 @@ impl Until {
     }
 }
 
-/// What an operation moves.
+/// The partition moves of an operation.
 #[derive(Serialize)]
 pub(crate) struct PlanView {
     moves: Vec<MoveView>,
@@ -166,7 +168,7 @@ struct MoveView {
     leader_after: i32,
 }
 
-/// What it means for one broker.
+/// The effect of a plan on one broker.
 #[derive(Default, Serialize)]
 struct ShareView {
     broker_id: i32,
@@ -212,18 +214,18 @@ fn shares(moves: &[MoveView]) -> Vec<ShareView> {
             note(one.leader_before, |share| &mut share.leaders_removed);
         }
     }
-    // Where nobody leads.
+    // -1 stands for "no leader".
     shares.remove(&-1);
     shares.into_values().collect()
 }
 
-/// Ids of brokers, separated by commas.
+/// Formats broker ids as a comma-separated list.
 pub(crate) fn show_brokers(ids: &[i32]) -> String {
     let ids: Vec<String> = ids.iter().map(i32::to_string).collect();
     ids.join(",")
 }
 
-/// A leader's id, or a dash.
+/// Formats a leader id, or a dash if there is no leader.
 pub(crate) fn show_leader(leader: i32) -> String {
     match leader {
         -1 => "-".to_owned(),

@@ -23,7 +23,6 @@ pub(crate) enum Command {
     Recover(super::recover::Args),
 }
 
-/// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::Status(args) => status(args, session).await,
@@ -37,7 +36,7 @@ async fn status(args: OutputArgs, session: &Session) -> Outcome {
     let (admin, _, mut coverage) = session.reporter(doing).await?;
     let quorum = admin.quorum().await;
     let quorum = quorum.map_err(|error| Failure::from_client(doing, &error))?;
-    // A broker without contact to the leader may still get a current view from a peer.
+    // A broker that cannot reach the leader may still get a current view from a peer.
     if let Some(in_quorum) = quorum.in_quorum {
         coverage.stale = !in_quorum;
     }

@@ -1,5 +1,5 @@
-//! Takes the place of the module `kubernetes` in a build without the feature of that name: every command that needs
-//! Kubernetes names the build that has it.
+//! Replaces the `kubernetes` module in builds without the `kubernetes` feature. Each command that
+//! needs it fails and names the build that has it.
 
 use std::ffi::OsString;
 
@@ -11,12 +11,12 @@ use crate::session::Session;
 #[derive(Debug, clap::Args)]
 #[command(disable_help_flag = true)]
 pub(crate) struct Args {
-    /// Whatever the command takes in a build that has it.
+    /// Accepts and ignores any arguments.
     #[arg(trailing_var_arg = true, allow_hyphen_values = true, hide = true)]
     _rest: Vec<OsString>,
 }
 
-/// The way to a Cluster in Kubernetes.
+/// Stub of the tunnel to a Cluster in Kubernetes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tunnel;
 
@@ -32,12 +32,12 @@ pub(crate) async fn run(_args: Args, _session: &Session) -> Outcome {
 }
 
 /// `headwater context import`.
-pub(crate) async fn look(_args: Args, _session: &Session) -> Outcome<(Context, bool)> {
+pub(crate) async fn resolve(_args: Args, _session: &Session) -> Outcome<(Context, bool)> {
     Err(absent())
 }
 
 fn absent() -> Failure {
     Failure::new("this build of headwater cannot talk to Kubernetes")
         .why("`cargo quickstart` leaves that out to build faster")
-        .fix("use the whole program: cargo install --path client/cli")
+        .fix("install the full build: cargo install --path client/cli")
 }

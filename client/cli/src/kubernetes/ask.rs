@@ -9,10 +9,10 @@ use super::forward::free_port;
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
 
-/// Pods that one command talks to at the same time. Each takes a connection to the API server.
+/// Maximum pods that one command queries concurrently. Each needs a connection to the API server.
 pub(crate) const PODS_AT_ONCE: usize = 8;
 
-/// Runs `request` against the broker in `pod`. No other pod answers in its place.
+/// Runs `request` against the broker in `pod`, without failing over to another pod.
 pub(crate) async fn ask_broker<T>(
     kubernetes: &Kubernetes,
     session: &Session,

@@ -1,4 +1,4 @@
-//! The broker pods of a Cluster, and which of them a connection goes to.
+//! The broker pods of a Cluster, and the choice of a pod for a connection.
 
 use std::time::Duration;
 
@@ -10,19 +10,19 @@ use tokio::time::{Instant, sleep};
 use super::{Kubernetes, Refusal};
 use crate::failure::Failure;
 
-/// Port of a broker for clients.
+/// The broker's gRPC port.
 pub(crate) const CLIENT_PORT: u16 = 7650;
-/// Port of a broker for Kafka clients.
+/// The broker's Kafka port.
 pub(crate) const KAFKA_PORT: u16 = 9092;
-/// Port of a broker for metrics and health.
+/// The broker's port for metrics and health.
 pub(crate) const HTTP_PORT: u16 = 7680;
 
-/// How long whoever needs a ready pod waits for one: a restart takes less.
+/// Maximum wait for a ready pod. A broker restart takes less.
 pub(super) const POD_WAIT: Duration = Duration::from_secs(15);
-/// How often it looks.
+/// Interval between polls for a ready pod.
 pub(super) const POD_INTERVAL: Duration = Duration::from_millis(500);
 
-/// What all broker pods carry.
+/// Label selector that matches all broker pods.
 pub(crate) const BROKER_LABELS: &str =
     "app.kubernetes.io/name=headwater,app.kubernetes.io/component=broker";
 /// The label that names the Cluster.
@@ -31,7 +31,6 @@ pub(crate) const INSTANCE_LABEL: &str = "app.kubernetes.io/instance";
 /// The brokers of one Cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Brokers {
-    /// Where.
     pub(crate) kubernetes: Kubernetes,
     /// Namespace of the Cluster.
     pub(crate) namespace: String,
@@ -39,12 +38,11 @@ pub(crate) struct Brokers {
     pub(crate) cluster: String,
 }
 
-/// A pod that can be talked to.
+/// A pod that is ready for connections.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Chosen {
-    /// Its name.
     pub(crate) name: String,
-    /// A pod that replaces another may have the same name, and has another UID.
+    /// Distinguishes a replacement pod, which may have the same name.
     pub(crate) uid: String,
 }
 
@@ -54,7 +52,7 @@ impl Brokers {
         format!("{}/{}", self.namespace, self.cluster)
     }
 
-    /// All its pods.
+    /// Lists the Cluster's broker pods.
     pub(crate) async fn pods(&self) -> Result<Vec<Pod>, Refusal> {
         let labels = format!("{BROKER_LABELS},{INSTANCE_LABEL}={}", self.cluster);
         let params = ListParams::default().labels(&labels);
@@ -63,10 +61,10 @@ impl Brokers {
             .await
     }
 
-    /// Its ready pods, `preferred` first.
+    /// Lists the ready pods, the one with the UID `preferred` first.
     ///
     /// # Errors
-    /// If there are none.
+    /// Fails if no pod is ready.
     pub(crate) async fn ready(&self, preferred: Option<&str>) -> Result<Vec<Chosen>, Refusal> {
         let pods = self.pods().await?;
         let ready = pick(&pods, preferred);
@@ -76,10 +74,11 @@ impl Brokers {
         }
     }
 
-    /// A ready pod. Waits a while for one, at most `patience`, and says so by `waits`.
+    /// Returns a ready pod, waiting for one for at most `timeout`. Calls `on_wait` once before the
+    /// first wait.
     ///
     /// # Errors
-    /// If there is none by then, and at once if Kubernetes does not tell.
+    /// Fails if no pod is ready in time, and immediately if the pods cannot be listed.
     pub(crate) async fn first_ready(
         &self,
         patience: Duration,
@@ -125,7 +124,7 @@ impl Brokers {
     }
 }
 
-/// The ready pods, the one with the UID `preferred` first, the others by name.
+/// Returns the ready pods: the one with the UID `preferred` first, the others sorted by name.
 fn pick(pods: &[Pod], preferred: Option<&str>) -> Vec<Chosen> {
     let mut ready: Vec<_> = pods
         .iter()
@@ -142,7 +141,8 @@ fn pick(pods: &[Pod], preferred: Option<&str>) -> Vec<Chosen> {
     ready
 }
 
-/// Whether clients can use it: one that is on its way out is not ready, whatever its condition says.
+/// Whether the pod can serve clients. A terminating pod is not ready, regardless of its Ready
+/// condition.
 pub(crate) fn is_ready(pod: &Pod) -> bool {
     let conditions = pod.status.iter().flat_map(|status| &status.conditions);
     pod.metadata.deletion_timestamp.is_none()
@@ -151,7 +151,7 @@ pub(crate) fn is_ready(pod: &Pod) -> bool {
             .any(|condition| condition.type_ == "Ready" && condition.status == "True")
 }
 
-/// How it stands with a pod, in a word or two.
+/// Summarizes a pod's state in a word or two.
 pub(crate) fn state(pod: &Pod) -> String {
     if pod.metadata.deletion_timestamp.is_some() {
         return "terminating".to_owned();
@@ -189,7 +189,7 @@ pub(crate) mod tests {
 
     use super::*;
 
-    /// A pod with this in its status.
+    /// Builds a pod with the given status.
     pub(crate) fn pod(name: &str, uid: &str, status: Value) -> Pod {
         serde_json::from_value(json!({
             "metadata": {"name": name, "uid": uid, "namespace": "shop"},

@@ -1,4 +1,4 @@
-//! Which kubeconfig, and which of its contexts.
+//! Selects the kubeconfig and its context.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -11,8 +11,8 @@ use super::failure::chain;
 use super::{KubeArgs, proxy};
 use crate::failure::{Exit, Failure, Outcome};
 
-/// The client's configuration, and the name of the context that it is from. Without a kubeconfig,
-/// inside of a pod, the pod's own account is used.
+/// Returns the client configuration and the name of its context. Inside a pod without a kubeconfig,
+/// uses the pod's service account.
 pub(super) async fn read(args: &KubeArgs) -> Outcome<(Config, Option<String>)> {
     let files = files(
         args.kubeconfig.as_deref(),
@@ -48,7 +48,7 @@ pub(super) async fn read(args: &KubeArgs) -> Outcome<(Config, Option<String>)> {
     Ok((config, Some(context)))
 }
 
-/// `proxy-url` of the cluster that a context names.
+/// Returns the `proxy-url` of the context's cluster.
 fn named_proxy(kubeconfig: &Kubeconfig, context: &str) -> Option<String> {
     let mut contexts = kubeconfig.contexts.iter();
     let context = contexts.find(|known| known.name == context)?;
@@ -58,7 +58,7 @@ fn named_proxy(kubeconfig: &Kubeconfig, context: &str) -> Option<String> {
     cluster.cluster.as_ref()?.proxy_url.clone()
 }
 
-/// The file given, else those of `KUBECONFIG`, else the usual place.
+/// Returns the given file, or else the files in `KUBECONFIG`, or else `~/.kube/config`.
 fn files(given: Option<&Path>, variable: Option<OsString>, home: Option<OsString>) -> Vec<PathBuf> {
     if let Some(file) = given {
         return vec![file.to_owned()];
@@ -75,8 +75,8 @@ fn files(given: Option<&Path>, variable: Option<OsString>, home: Option<OsString
     }
 }
 
-/// What the files say together; the first that says a thing wins. As with kubectl, those that do
-/// not exist say nothing, unless the file is `demanded`.
+/// Merges the files; the first one to set a value wins. As in kubectl, missing files are skipped,
+/// unless `required` is set.
 fn merged(files: &[PathBuf], demanded: bool) -> Outcome<Option<Kubeconfig>> {
     let mut merged: Option<Kubeconfig> = None;
     for file in files {
@@ -109,7 +109,7 @@ fn yaml_artifact(file: &Path) -> Option<String> {
     }
 }
 
-/// The context asked for, else the current one.
+/// Returns the requested context, or else the current one.
 fn choose(kubeconfig: &Kubeconfig, asked: Option<&str>) -> Outcome<String> {
     let names = kubeconfig.contexts.iter().map(|known| known.name.as_str());
     let names: Vec<_> = names.collect();

@@ -15,12 +15,13 @@ use tokio::time::timeout;
 use super::{Kubernetes, Refusal};
 use crate::failure::{Failure, Outcome};
 
-/// The wait for a tunnel, and for a broker's first bytes. A pod on a lost node never answers.
+/// Timeout for opening a tunnel, and for a broker's first bytes. A pod on a lost node never
+/// responds.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
-/// The wait for bytes in flight after one side has closed.
+/// Time allowed for in-flight bytes after one side has closed.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// Bytes in both directions.
+/// A bidirectional byte stream.
 pub(crate) trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
 
@@ -76,7 +77,7 @@ impl PodConnection {
         let (mut from_pod, mut to_pod) = split(&mut self.stream);
         let (mut from_local, mut to_local) = local.into_split();
         let up = async {
-            // However it ends, nothing more will come from this side.
+            // On EOF or error alike, this direction is finished.
             let _ = copy(&mut from_local, &mut to_pod).await;
             let _ = to_pod.shutdown().await;
         };

@@ -1,25 +1,24 @@
-//! What an API server refuses, and what to do about it.
+//! Errors from the API server, and their remedies.
 
 use std::error::Error;
 use std::time::Duration;
 
 use crate::failure::{Exit, Failure};
 
-/// A request to the API server that had no good end.
+/// A failed request to the API server.
 #[derive(Debug)]
 pub(crate) struct Refusal {
-    /// For people.
     pub(crate) failure: Failure,
-    /// The object does not exist, or Kubernetes does not know its kind.
+    /// The object does not exist, or its kind is not installed.
     pub(crate) missing: bool,
-    /// Somebody else has changed the object meanwhile.
+    /// The object was modified concurrently.
     pub(crate) conflict: bool,
-    /// It will be refused again: who asks has no right to it.
+    /// The caller is not authenticated or not authorized, so a retry would fail too.
     pub(crate) forbidden: bool,
 }
 
 impl Refusal {
-    /// What the API server said about `doing` ("list pods").
+    /// Converts an error of the API server. `action` completes "cannot …", for example "list pods".
     pub(super) fn new(doing: &str, error: &kube::Error, whom: &str) -> Refusal {
         let code = match error {
             kube::Error::Api(status) => status.code,
@@ -33,7 +32,7 @@ impl Refusal {
         }
     }
 
-    /// It said nothing in time.
+    /// The error for a request that timed out.
     pub(super) fn late(doing: &str, after: Duration, whom: &str) -> Refusal {
         let failure = Failure::new(format!("cannot {doing}"))
             .exit(Exit::Timeout)
@@ -99,7 +98,7 @@ fn unreachable(cause: &dyn Error, whom: &str) -> Failure {
         .fix("check the API server and your network, or choose another context with --kube-context NAME")
 }
 
-/// What failed and why, in one line.
+/// Formats a failure and its cause as one line.
 pub(crate) fn in_one_line(failure: &Failure) -> String {
     match &failure.why {
         Some(why) => format!("{}: {}", failure.what, why.replace('\n', "; ")),
@@ -107,7 +106,7 @@ pub(crate) fn in_one_line(failure: &Failure) -> String {
     }
 }
 
-/// The error and its causes, each said once.
+/// Formats an error and its sources, omitting repeated messages.
 pub(super) fn chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();

@@ -1,8 +1,8 @@
-//! A local port whose connections end at a broker's pod, by way of the API server.
+//! A local port that forwards connections to a broker pod through the API server.
 //!
-//! Every connection has a tunnel of its own and goes to a pod that is ready at that moment, the
-//! last one if it still is. When a pod goes away its connections end and the port stays; clients
-//! connect again and reach another.
+//! Each connection has its own tunnel to a pod that is ready at that moment, preferably the
+//! previous one. When a pod goes away its connections close, but the port stays open, so clients
+//! reconnect to another pod.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,26 +15,25 @@ use super::brokers::{Brokers, CLIENT_PORT, Chosen, POD_INTERVAL, POD_WAIT};
 use super::{PodConnection, Refusal, in_one_line};
 use crate::failure::{Failure, Outcome};
 
-/// Connections at a time; each takes a socket here, one at the API server, and up to 2 MiB.
+/// Maximum concurrent connections. Each takes a local socket, a socket at the API server, and up to
+/// 2 MiB.
 const CONNECTIONS_MAX: usize = 256;
 
-/// What happens to the connections, for people.
+/// An event to report to the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum News {
-    /// New connections go to another pod from now on.
+    /// New connections now go to another pod.
     Moved {
-        /// The pod.
         pod: String,
-        /// Whether it has the name of the one before, which it replaces.
+        /// Whether the pod replaces the previous one under the same name.
         replaced: bool,
     },
-    /// A connection found no pod.
+    /// No pod could be reached for a connection.
     Nowhere(String),
-    /// A connection was cut off.
+    /// An established connection failed.
     Cut {
-        /// The pod.
         pod: String,
-        /// What its side said.
+        /// The error reported by the pod's side.
         why: String,
     },
 }
@@ -47,7 +46,7 @@ pub(crate) struct Forward {
 }
 
 impl Forward {
-    /// Forwards a free port of this machine to the port for clients of a ready pod, at first of `first`.
+    /// Forwards a free local port to the gRPC port of a ready pod, initially `first`.
     pub(crate) async fn to_clients(
         brokers: Brokers,
         first: Chosen,
@@ -56,7 +55,7 @@ impl Forward {
         Forward::start(brokers, free_port().await?, CLIENT_PORT, first, tell)
     }
 
-    /// Forwards what comes to `listener` to `port` of a ready pod, at first of `first`.
+    /// Forwards connections from `listener` to `port` of a ready pod, initially `first`.
     pub(crate) fn start(
         brokers: Brokers,
         listener: TcpListener,
@@ -78,7 +77,6 @@ impl Forward {
         Ok(Forward { address, task })
     }
 
-    /// Where it listens.
     pub(crate) fn address(&self) -> SocketAddr {
         self.address
     }
@@ -90,12 +88,12 @@ impl Drop for Forward {
     }
 }
 
-/// Hears the news.
+/// Callback for forwarding events.
 pub(crate) trait Tell: Fn(News) + Send + Sync + 'static {}
 impl<F: Fn(News) + Send + Sync + 'static> Tell for F {}
 
 impl News {
-    /// What went wrong, if something did.
+    /// Returns the error message, if the event is an error.
     pub(crate) fn trouble(&self) -> Option<String> {
         match self {
             News::Moved { .. } => None,
@@ -111,7 +109,7 @@ pub(super) async fn free_port() -> Outcome<TcpListener> {
     listener.map_err(|error| Failure::new("cannot listen on a local port").why(error.to_string()))
 }
 
-/// Accepts until it is dropped, and the connections with it.
+/// Accepts connections until dropped. Dropping also closes the connections.
 async fn serve(listener: TcpListener, router: Arc<Router>) {
     let mut connections = JoinSet::new();
     loop {
@@ -120,7 +118,7 @@ async fn serve(listener: TcpListener, router: Arc<Router>) {
                 Ok((local, _)) => {
                     connections.spawn(connection(Arc::clone(&router), local));
                 }
-                // Out of file descriptors, or the client has gone already: neither ends the port.
+                // Out of file descriptors, or the client has already disconnected. Keep listening.
                 Err(_) => sleep(POD_INTERVAL).await,
             },
             Some(_) = connections.join_next() => {}
@@ -129,7 +127,7 @@ async fn serve(listener: TcpListener, router: Arc<Router>) {
 }
 
 async fn connection(router: Arc<Router>, local: TcpStream) {
-    // Without it small requests are slower, and that is all.
+    // A failure only slows down small requests.
     let _ = local.set_nodelay(true);
     match router.tunnel().await {
         Ok((pod, tunnel)) => {
@@ -141,18 +139,19 @@ async fn connection(router: Arc<Router>, local: TcpStream) {
     }
 }
 
-/// Finds a pod for each connection.
+/// Selects a pod for each connection.
 struct Router {
     brokers: Brokers,
     port: u16,
     current: Mutex<Chosen>,
-    /// The last trouble that was told: clients try again and again, and once is enough.
+    /// The last error reported. Clients retry repeatedly, so identical errors are reported once.
     trouble: Mutex<Option<News>>,
     tell: Box<dyn Tell>,
 }
 
 impl Router {
-    /// A tunnel to a ready pod, and its name. Waits a while for a pod to become ready.
+    /// Opens a tunnel to a ready pod and returns it with the pod's name. Waits up to `POD_WAIT` for
+    /// a ready pod.
     async fn tunnel(&self) -> Outcome<(String, PodConnection)> {
         let deadline = Instant::now() + POD_WAIT;
         loop {
@@ -187,7 +186,8 @@ impl Router {
         Err(last.expect("there was at least one ready pod"))
     }
 
-    /// Kubernetes lists a dead or frozen broker as ready until its probes fail, so the broker must answer first.
+    /// Kubernetes lists a dead or frozen broker as ready until its probes fail, so require a
+    /// response from the broker first.
     async fn open_if_alive(&self, pod: &Chosen) -> Result<PodConnection, Refusal> {
         let mut grpc = self.open(pod, CLIENT_PORT).await?;
         grpc.wait_for_broker().await?;

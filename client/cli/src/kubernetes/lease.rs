@@ -1,4 +1,4 @@
-//! Whether an operator acts: the holder of the Lease by which operators elect one.
+//! Finds the active operator by reading the leader election Lease.
 
 use std::time::Duration;
 
@@ -10,16 +10,16 @@ use serde::Serialize;
 
 use super::{Kubernetes, Refusal};
 
-/// An operator that held the Lease.
+/// The current or last holder of an operator Lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Operator {
     /// Namespace of the Lease, and of the operator.
     pub(crate) namespace: String,
-    /// Its pod.
+    /// Name of the operator's pod.
     pub(crate) holder: String,
     /// Whether the Lease was renewed within its duration, by this machine's clock.
     pub(crate) acts: bool,
-    /// How long ago it was renewed.
+    /// Seconds since the last renewal.
     pub(crate) renewed_ago_seconds: u64,
 }
 
@@ -36,7 +36,7 @@ impl Operator {
     }
 }
 
-/// The holders of all Leases of operators; they cannot be read by everybody.
+/// Returns the holders of all operator Leases. Not every user is permitted to read them.
 pub(crate) async fn operators(kubernetes: &Kubernetes) -> Result<Vec<Operator>, Refusal> {
     let params = ListParams::default().labels(headwater_crds::LEASE_SELECTOR);
     let leases: Vec<Lease> = kubernetes.list("Leases", None, &params).await?;
@@ -47,7 +47,7 @@ pub(crate) async fn operators(kubernetes: &Kubernetes) -> Result<Vec<Operator>, 
         .collect())
 }
 
-/// Who holds the Lease; `None` if it was given back.
+/// Returns the holder of the Lease, or `None` if it was released.
 fn judge(lease: &Lease, now: Timestamp) -> Option<Operator> {
     let spec = lease.spec.as_ref()?;
     let holder = spec
@@ -87,7 +87,7 @@ mod tests {
         let acts = |now: &str| judge(&lease("op-1"), now.parse().unwrap()).unwrap().acts;
         assert!(acts("2026-01-01T00:00:14Z"));
         assert!(!acts("2026-01-01T00:01:00Z"));
-        // A clock that goes a little slow.
+        // The local clock is slightly behind.
         assert!(acts("2025-12-31T23:59:50Z"));
         let now = "2026-01-01T00:00:02Z".parse().unwrap();
         assert!(judge(&lease(""), now).is_none());

@@ -1,4 +1,4 @@
-//! The way to Kubernetes: which API server, the brokers' pods, and tunnels to them.
+//! Access to Kubernetes: the API server connection, broker pods, and tunnels to them.
 
 pub(crate) mod ask;
 pub(crate) mod brokers;
@@ -27,10 +27,10 @@ pub(crate) use self::tunnel::{Tunnel, ready_pod};
 use crate::failure::{Exit, Failure, Outcome};
 use crate::place::InKubernetes;
 
-/// An API server that cannot be connected to by then will not be.
+/// Maximum time to connect to the API server.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Which Kubernetes.
+/// Flags that select the Kubernetes cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, clap::Args)]
 #[command(next_help_heading = "Kubernetes options")]
 pub(crate) struct KubeArgs {
@@ -43,7 +43,7 @@ pub(crate) struct KubeArgs {
 }
 
 impl InKubernetes {
-    /// Which Kubernetes.
+    /// Returns the equivalent command-line flags.
     fn args(&self) -> KubeArgs {
         KubeArgs {
             kube_context: self.context.clone(),
@@ -56,13 +56,13 @@ impl InKubernetes {
 #[derive(Clone)]
 pub(crate) struct Kubernetes {
     client: Client,
-    /// Who it is, for people.
+    /// The server URL and kube context, for messages.
     whom: String,
-    /// Context of the kubeconfig; `None` inside of a pod.
+    /// The kubeconfig context. `None` inside a pod.
     context: Option<String>,
-    /// Namespace when none is given.
+    /// The default namespace.
     namespace: String,
-    /// How long one request may take.
+    /// Timeout of each request.
     timeout: Duration,
 }
 
@@ -73,9 +73,9 @@ impl Debug for Kubernetes {
 }
 
 impl Kubernetes {
-    /// Reads the kubeconfig and makes a client; nothing is sent yet.
+    /// Reads the kubeconfig and creates a client. No request is sent yet.
     pub(crate) async fn connect(args: &KubeArgs, timeout: Duration) -> Outcome<Kubernetes> {
-        // Another part of the program may have installed it already, which is as well.
+        // Fails harmlessly if a provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let (mut config, context) = config::read(args).await?;
         config.connect_timeout = Some(timeout.min(CONNECT_TIMEOUT));
@@ -96,17 +96,17 @@ impl Kubernetes {
         })
     }
 
-    /// Context of the kubeconfig; `None` inside of a pod.
+    /// The kubeconfig context. `None` inside a pod.
     pub(crate) fn context(&self) -> Option<&str> {
         self.context.as_deref()
     }
 
-    /// The namespace given, else that of the kubeconfig's context.
+    /// Returns the given namespace, or else that of the kubeconfig's context.
     pub(crate) fn namespace(&self, given: Option<&str>) -> String {
         given.unwrap_or(&self.namespace).to_owned()
     }
 
-    /// Resources of one namespace, or of all.
+    /// Returns the API for one namespace, or for all.
     pub(crate) fn api<K>(&self, namespace: Option<&str>) -> Api<K>
     where
         K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
@@ -117,7 +117,7 @@ impl Kubernetes {
         }
     }
 
-    /// Waits for the answer to a request, not too long.
+    /// Awaits a request with the timeout, and converts its error.
     pub(crate) async fn ask<T>(
         &self,
         doing: &str,
@@ -136,7 +136,7 @@ impl Kubernetes {
         Ok(self.ask("read the version", request).await?.git_version)
     }
 
-    /// All of a kind in one namespace, or in all.
+    /// Lists the objects of a kind in one namespace, or in all.
     pub(crate) async fn list<K>(
         &self,
         what: &str,
@@ -152,10 +152,10 @@ impl Kubernetes {
         Ok(list.items)
     }
 
-    /// The Clusters of one namespace, or of all.
+    /// Lists the Clusters of one namespace, or of all.
     ///
     /// # Errors
-    /// If Kubernetes does not know the resource, too.
+    /// Also fails if the CRD is not installed.
     pub(crate) async fn clusters(&self, namespace: Option<&str>) -> Outcome<Vec<Cluster>> {
         let params = ListParams::default();
         let listed = self.list("Clusters", namespace, &params).await;
@@ -171,14 +171,14 @@ impl Kubernetes {
         })
     }
 
-    /// The Cluster of that name, or the only one of the namespace.
+    /// Returns the named Cluster, or the only one in the namespace.
     pub(crate) async fn cluster(&self, namespace: &str, name: Option<&str>) -> Outcome<Cluster> {
         let clusters = self.clusters(Some(namespace)).await?;
         choose(clusters, namespace, name)
     }
 }
 
-/// The Cluster of that name, or the only one.
+/// Selects the named Cluster, or the only one.
 fn choose(mut clusters: Vec<Cluster>, namespace: &str, name: Option<&str>) -> Outcome<Cluster> {
     let names: Vec<String> = clusters.iter().map(|cluster| cluster.name_any()).collect();
     let found = match name {
@@ -196,7 +196,7 @@ fn choose(mut clusters: Vec<Cluster>, namespace: &str, name: Option<&str>) -> Ou
     }
 }
 
-/// There is no such Cluster in the namespace.
+/// The error for a Cluster that does not exist in the namespace.
 pub(crate) fn no_cluster(namespace: &str, name: Option<&str>, known: &[String]) -> Failure {
     let what = match name {
         Some(name) => format!("there is no Cluster {name} in namespace {namespace}"),

@@ -1,4 +1,5 @@
-//! By which proxy an API server is reached. Chosen as kubectl does; kube compares `NO_PROXY` with the address of the proxy.
+//! Selects the proxy for the API server, as kubectl does. The `kube` crate instead compares
+//! `NO_PROXY` with the proxy's own address.
 
 use std::net::IpAddr;
 
@@ -7,8 +8,8 @@ use kube::Config;
 
 use crate::failure::{Failure, Outcome};
 
-/// Sets the proxy: `named` by the kubeconfig, else that of the environment unless `NO_PROXY` names the API server or
-/// it is on this machine.
+/// Sets the proxy to `named`, the kubeconfig's `proxy-url`, if present. Otherwise uses the
+/// environment's, unless the API server matches `NO_PROXY` or is local.
 pub(super) fn choose(
     config: &mut Config,
     named: Option<String>,
@@ -43,7 +44,7 @@ pub(super) fn choose(
                 false => format!("http://{proxy}"),
             };
             let parsed = whole.parse().map_err(|error| {
-                Failure::new(format!("{source} is no address of a proxy"))
+                Failure::new(format!("{source} is not a proxy address"))
                     .why(format!("{error}"))
                     .fix("write it as http://HOST:PORT")
             });
@@ -62,7 +63,7 @@ fn is_here(host: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// The proxy for a server, with these variables set.
+    /// Returns the proxy for a server, given these environment variables.
     fn proxy(server: &str, named: Option<&str>, variables: &[(&str, &str)]) -> Option<String> {
         let mut config = Config::new(server.parse().unwrap());
         let variable = |name: &str| {
@@ -98,7 +99,7 @@ mod tests {
             ("k8s.example.com", None),
             ("10.0.0.0/8, .example.com", None),
             ("*", None),
-            // The address of the proxy itself says nothing.
+            // Listing the proxy's own address has no effect.
             ("proxy.corp", used.clone()),
         ] {
             assert_eq!(proxy(far, None, &[set, ("NO_PROXY", no)]), expected, "{no}");

@@ -1,4 +1,4 @@
-//! The way of a command to a Cluster in Kubernetes.
+//! The tunnel through which a command reaches a Cluster in Kubernetes.
 
 use std::sync::Arc;
 
@@ -11,12 +11,13 @@ use crate::failure::{Failure, Outcome};
 use crate::place::InKubernetes;
 use crate::session::Session;
 
-/// A port of this machine that leads to a Cluster; open from the first use to the end.
+/// A local port forwarded to a Cluster. It opens on first use and stays open until the command
+/// exits.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tunnel(Arc<OnceCell<Forward>>);
 
 impl Tunnel {
-    /// This end of it.
+    /// Returns the local address, opening the tunnel if necessary.
     pub(crate) async fn address(&self, to: &InKubernetes, session: &Session) -> Outcome<String> {
         let forward = self.0.get_or_try_init(|| open(to, session)).await?;
         Ok(forward.address().to_string())
@@ -41,7 +42,7 @@ async fn open(cluster: &InKubernetes, session: &Session) -> Outcome<Forward> {
     .await
 }
 
-/// A pod to talk to; waits a while for one that restarts.
+/// Returns a ready pod, waiting briefly in case one is restarting.
 pub(crate) async fn ready_pod(brokers: &Brokers, session: &Session) -> Outcome<Chosen> {
     let waits = |failure: &Failure| {
         let why = failure.why.as_deref().unwrap_or_default();

@@ -1,5 +1,5 @@
-//! A record as a JSON object describes it: as `consume -o json` prints it, and as `kcat -J` and
-//! `rpk topic consume` do.
+//! Parses a record from a JSON envelope, as printed by `consume -o json`, `kcat -J` and
+//! `rpk topic consume`.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -13,7 +13,7 @@ use super::json::{bytes_of, from_base64};
 use super::parsed::ParsedRecord;
 use crate::moment::parse_instant;
 
-/// Its fields, in small letters; those of the input may have others.
+/// Accepted field names, matched case-insensitively.
 const FIELDS: &[&str] = &[
     "timestamp_ms",
     "timestamp",
@@ -31,7 +31,7 @@ const FIELDS: &[&str] = &[
     "broker",
 ];
 
-/// A record that a JSON object describes.
+/// A record parsed from a JSON envelope.
 pub(crate) struct Described(pub(crate) ParsedRecord);
 
 impl<'de> Deserialize<'de> for Described {
@@ -74,7 +74,7 @@ impl<'de> Visitor<'de> for RecordVisitor {
         }
         let value = match value.0 {
             Some((_, value)) => value,
-            // rpk leaves out the value of a record that has none.
+            // rpk omits the value field for a null value.
             None if was_consumed => None,
             None => {
                 let why = "it has no field `value` (null makes a record without value)";
@@ -91,7 +91,7 @@ impl<'de> Visitor<'de> for RecordVisitor {
     }
 }
 
-/// What one of several fields says, and which.
+/// A value that only one of several alternative fields may set, with that field's name.
 struct Once<T>(Option<(&'static str, T)>);
 
 impl<T> Once<T> {
@@ -137,8 +137,8 @@ fn timestamp<E: Error>(raw: &RawValue) -> Result<Option<i64>, E> {
     time_ms.map(Some).ok_or_else(unread)
 }
 
-/// `[{"name":"a","value":"1"}]`, with `key` for `name` as rpk has it; `{"a":"1"}`; or `["a","1"]`
-/// as kcat has it.
+/// Headers in one of the forms `[{"name":"a","value":"1"}]` (rpk uses `key` for `name`),
+/// `{"a":"1"}`, or kcat's `["a","1"]`.
 struct Headers(Vec<Header>);
 
 impl<'de> Deserialize<'de> for Headers {
@@ -163,7 +163,7 @@ impl<'de> Visitor<'de> for HeadersVisitor {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Vec<Header>, A::Error> {
         let mut headers = Vec::new();
         while let Some((name, raw)) = map.next_entry::<String, &RawValue>()? {
-            // kcat can list all values that a name has.
+            // kcat can list all values of a name as an array.
             let several = match raw.get().starts_with('[') {
                 true => serde_json::from_str(raw.get()).map_err(A::Error::custom)?,
                 false => vec![raw],

@@ -1,9 +1,9 @@
-//! Input whose form nobody has named, and that is probably something else than it is taken for.
+//! Detects input that is probably not in the inferred format. Used only without `--format`.
 
 use super::described::Described;
 use super::input::{Fault, Input};
 
-/// Refuses a document that would be torn into lines.
+/// Rejects a multi-line JSON or XML document that would be split into one record per line.
 pub(super) fn refuse_document(first_line: &[u8]) -> Result<(), Fault> {
     let (why, fix) = match first_line.trim_ascii() {
         b"{" | b"[" => (
@@ -23,8 +23,8 @@ pub(super) fn refuse_document(first_line: &[u8]) -> Result<(), Fault> {
     })
 }
 
-/// Tells of records that a consumer has printed and that become values of others. They may be meant
-/// so.
+/// Warns if the input looks like a consumer's JSON output, which would be stored as plain values.
+/// That may be intended.
 pub(super) fn note_described(first_value: &[u8], input: &mut Input<'_>) {
     let names = ["\"timestamp_ms\"", "\"offset\""];
     let is_named = |json: &str| names.iter().any(|name| json.contains(name));

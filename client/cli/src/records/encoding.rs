@@ -1,21 +1,21 @@
-//! Text in any encoding as UTF-8.
+//! Decodes text in any encoding to UTF-8.
 
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 
 use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
-/// The kind of error of text in another encoding.
+/// Error kind for text that is invalid in the expected encoding.
 pub(super) const WRONG_ENCODING: ErrorKind = ErrorKind::InvalidData;
 
-/// The kind of error of what is no text.
+/// Error kind for input that is not text.
 pub(super) const NO_TEXT: ErrorKind = ErrorKind::Unsupported;
 
-/// What the first bytes of a file say about the rest.
+/// The meaning of a file's leading magic bytes.
 #[derive(Clone, Copy)]
 enum Mark {
     /// A byte order mark.
     Encoding(&'static Encoding),
-    /// No text.
+    /// A format that cannot be decoded as text, with its name.
     Other(&'static str),
 }
 
@@ -33,32 +33,32 @@ static MARKS: [(&[u8], Mark); 8] = [
     ),
 ];
 
-/// What text is decoded from, unless a byte order mark says something else.
+/// The input encoding. A byte order mark overrides it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Charset {
-    /// Any: the bytes stay as they are.
+    /// No decoding: bytes pass through unchanged.
     Any,
-    /// That of JSON: UTF-8, or UTF-16 if every other byte is zero.
+    /// JSON's encodings: UTF-8, or UTF-16 if every other byte is zero.
     Json,
-    /// This one.
+    /// The encoding given with `--encoding`.
     Named(&'static Encoding),
 }
 
-/// Reads UTF-8 from text in another encoding, and drops its byte order mark.
+/// A reader that decodes text to UTF-8 and drops its byte order mark.
 pub(super) struct Decoded {
     reader: BufReader<Box<dyn Read + Send>>,
-    /// `None` passes the bytes on.
+    /// `None` passes bytes through.
     decoder: Option<Decoder>,
-    /// Why nothing comes behind what was given.
+    /// A decoding error, returned after the preceding text has been read.
     fault: Option<io::Error>,
     ended: bool,
 }
 
 impl Decoded {
-    /// Reads the first bytes, which tell the encoding.
+    /// Detects the encoding from the first bytes.
     ///
     /// # Errors
-    /// If they tell that it is no text.
+    /// Fails if they identify a format that is not text.
     pub(super) fn new(mut reader: Box<dyn Read + Send>, charset: Charset) -> io::Result<Decoded> {
         let (head, mark) = read_mark(&mut reader, charset == Charset::Json)?;
         let encoding = match (mark, charset) {
@@ -86,7 +86,7 @@ impl Decoded {
 }
 
 impl Read for Decoded {
-    /// `out` has room for a character at least.
+    /// `out` must have space for at least one character.
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let Some(decoder) = &mut self.decoder else {
             return self.reader.read(out);
@@ -123,8 +123,8 @@ impl Read for Decoded {
     }
 }
 
-/// Reads as few bytes as show whether there is a mark: somebody may be typing. Gives them without
-/// the mark; of JSON two bytes, which show UTF-16.
+/// Reads only as many bytes as needed to detect a signature, because the input may be interactive.
+/// Returns them without a byte order mark. For JSON it reads at least two bytes, to detect UTF-16.
 fn read_mark(reader: &mut impl Read, is_json: bool) -> io::Result<(Vec<u8>, Option<Mark>)> {
     let mut head = Vec::new();
     loop {
@@ -151,7 +151,7 @@ mod tests {
 
     use super::*;
 
-    /// Gives one byte at a time, as a slow pipe may.
+    /// Returns one byte per read, like a slow pipe.
     struct Slow(Cursor<Vec<u8>>);
 
     impl Read for Slow {

@@ -1,4 +1,4 @@
-//! Forms of the input: how records stand in it.
+//! Input formats: how records are delimited in the input.
 
 use std::io::BufRead;
 
@@ -11,21 +11,21 @@ use super::json::bytes_of;
 use super::parsed::ParsedRecord;
 use super::text::Lines;
 
-/// Form of the input.
+/// An input format with its options.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
-    /// A record a line.
+    /// One record per line.
     Text(Lines),
-    /// JSON objects, alone or in arrays, that describe a record each.
+    /// JSON envelopes, alone or in arrays, one per record.
     Ndjson,
-    /// JSON values, alone or in arrays, that are the value of a record each.
+    /// JSON values, alone or in arrays. Each becomes a record's value.
     Json,
-    /// All of it is the value of one record.
+    /// The whole input is the value of one record.
     Raw,
 }
 
 impl Form {
-    /// Reads all records; `is_guess` if nobody has named this form.
+    /// Reads all records. `is_inferred` is set if the user did not specify the format.
     pub(super) fn read(&self, input: &mut Input<'_>, is_guess: bool) -> Result<(), Fault> {
         match self {
             Form::Text(lines) => lines.read(input, is_guess),
@@ -65,7 +65,8 @@ fn value(json: &[u8]) -> serde_json::Result<ParsedRecord> {
     })
 }
 
-/// Reads values one after the other; an array gives its elements, and is never held as a whole.
+/// Reads consecutive JSON values. An array yields its elements, and is streamed rather than held in
+/// memory.
 fn read_json(
     input: &mut Input<'_>,
     parse: Parse,
@@ -121,7 +122,7 @@ fn read_json(
     Ok(())
 }
 
-/// The parser counts lines and columns from where the value begins.
+/// Converts a parse error, whose line and column are relative to the start of the value.
 fn fault(start: Place, error: &serde_json::Error, fix: &str) -> Fault {
     let text = error.to_string();
     let (line, column) = (error.line().max(1) as u64, error.column() as u64);

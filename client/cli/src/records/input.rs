@@ -1,4 +1,4 @@
-//! Reads lines and JSON values, and hands over the records that are made of them.
+//! Reads lines and JSON values, and passes the parsed records to the sender in chunks.
 
 use std::io::{self, BufRead, BufReader, Read};
 
@@ -10,44 +10,43 @@ use super::parsed::ParsedRecord;
 use crate::failure::{Failure, Outcome};
 use crate::moment::show_utc;
 
-/// The longest line or value that is read: above the largest batch that a broker can be told to
-/// take.
+/// Maximum length of a line or value. It exceeds the largest batch that a broker can be configured
+/// to accept.
 const PIECE_BYTES_MAX: u64 = 64 << 20;
 
-/// Bytes that are read at once.
+/// Size of the read buffer.
 const BUFFER_BYTES: usize = 1 << 20;
 
-/// Records handed over at once, at most: enough to make the hand-over cheap.
+/// Maximum records per chunk: enough to amortize the channel overhead.
 const RECORDS_AT_ONCE: usize = 1024;
 
-/// What was recorded before that was probably not: the timestamp counts something else.
+/// Earlier timestamps are probably in the wrong unit.
 const YEAR_2000_MS: i64 = 946_684_800_000;
 
-/// Some records, in order.
+/// Consecutive records of the input.
 #[derive(Debug, Default)]
 pub(crate) struct Handover {
-    /// What was read.
     pub(crate) records: Vec<ParsedRecord>,
-    /// Bytes that they stood in.
+    /// Input bytes consumed for these records.
     pub(crate) bytes: u64,
-    /// What the user should know about the input.
+    /// Warnings about the input, for the user.
     pub(crate) notes: Vec<String>,
 }
 
-/// Records on their way to whoever sends them.
+/// Collects records into chunks and sends them over a channel.
 pub(super) struct Outbox {
     sender: mpsc::Sender<Outcome<Handover>>,
     gathered: Handover,
-    /// Records that are still left out.
+    /// Records still to skip.
     skip: u64,
-    /// Records that are still wanted; none when nobody takes them any more.
+    /// Records still to read. Zero once the receiver is gone.
     wanted: u64,
-    /// The user was told of a timestamp that is probably none.
+    /// Whether the warning about an implausible timestamp was already given.
     noted_time: bool,
 }
 
 impl Outbox {
-    /// Leaves out `skip` records, then takes `max`.
+    /// Skips `skip` records, then passes on at most `max`.
     pub(super) fn new(sender: mpsc::Sender<Outcome<Handover>>, skip: u64, max: u64) -> Outbox {
         Outbox {
             sender,
@@ -85,7 +84,7 @@ impl Outbox {
         }
     }
 
-    /// May wait for room.
+    /// Sends the pending chunk. Blocks while the channel is full.
     fn hand_over(&mut self) {
         if self.gathered.records.is_empty() && self.gathered.notes.is_empty() {
             return;
@@ -96,19 +95,20 @@ impl Outbox {
         }
     }
 
-    /// Hands over the last records, and why there are no more unless there are enough.
+    /// Flushes the last records, then sends the read error, if any, unless enough records were
+    /// read.
     pub(super) fn end(mut self, outcome: Outcome) {
         self.hand_over();
         if let Err(failure) = outcome
             && self.wanted > 0
         {
-            // Nobody waits for it if the sending has failed in the meantime.
+            // The receiver is gone if producing has failed in the meantime.
             let _ = self.sender.blocking_send(Err(failure));
         }
     }
 }
 
-/// A place in the input; both count from one.
+/// A position in the input. Line and column start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Place {
     pub(super) line: u64,
@@ -128,17 +128,17 @@ impl Place {
     }
 }
 
-/// Why the input cannot be read any further.
+/// An error that ends reading.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Fault {
-    /// Where it was noticed.
+    /// The line where the error was detected.
     pub(super) line: u64,
     pub(super) why: String,
     pub(super) fix: Option<String>,
 }
 
 impl Fault {
-    /// Reading has failed in this line.
+    /// An I/O or decoding error on `line`.
     pub(super) fn io(line: u64, error: &io::Error) -> Fault {
         let fix = match error.kind() {
             WRONG_ENCODING => {
@@ -156,7 +156,7 @@ impl Fault {
         }
     }
 
-    /// For the user; `name` is that of the input.
+    /// Converts to a user-facing failure. `name` names the input.
     pub(super) fn failure(self, name: &str) -> Failure {
         let failure = Failure::new(format!("cannot read line {} of {name}", self.line));
         let failure = failure.why(self.why);
@@ -167,7 +167,7 @@ impl Fault {
     }
 }
 
-/// What is read, and how far it was.
+/// A buffered reader that tracks its position.
 pub(super) struct Input<'a> {
     reader: BufReader<Box<dyn Read + Send>>,
     place: Place,
@@ -183,8 +183,8 @@ impl Read for Input<'_> {
 }
 
 impl BufRead for Input<'_> {
-    /// Before more is waited for, what there is is handed over. When no more records are wanted,
-    /// the input is at its end.
+    /// Flushes pending records before blocking for more input. Reports EOF once no more records are
+    /// wanted.
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
         if self.reader.buffer().is_empty() {
             self.outbox.hand_over();
@@ -203,7 +203,6 @@ impl BufRead for Input<'_> {
 }
 
 impl<'a> Input<'a> {
-    /// At its start.
     pub(super) fn new(reader: Box<dyn Read + Send>, outbox: &'a mut Outbox) -> Input<'a> {
         Input {
             reader: BufReader::with_capacity(BUFFER_BYTES, reader),
@@ -212,28 +211,26 @@ impl<'a> Input<'a> {
         }
     }
 
-    /// Where the next byte stands.
+    /// The position of the next byte.
     pub(super) fn place(&self) -> Place {
         self.place
     }
 
-    /// Whether more records are wanted.
     pub(super) fn is_wanted(&self) -> bool {
         self.outbox.wanted > 0
     }
 
-    /// A record was read.
+    /// Emits a parsed record.
     pub(super) fn push(&mut self, record: ParsedRecord) {
         self.outbox.push(record);
     }
 
-    /// Something that the user should know.
+    /// Emits a warning for the user.
     pub(super) fn note(&mut self, note: &str) {
         self.outbox.gathered.notes.push(note.to_owned());
     }
 
-    /// The next line without its end, which is a line feed with or without a carriage return before
-    /// it; false at the end.
+    /// Reads the next line, without its LF or CRLF. Returns false at EOF.
     pub(super) fn line(&mut self, line: &mut Vec<u8>) -> Result<bool, Fault> {
         line.clear();
         let mut limited = self.by_ref().take(PIECE_BYTES_MAX);
@@ -247,7 +244,7 @@ impl<'a> Input<'a> {
         Ok(read > 0)
     }
 
-    /// All that is left.
+    /// Reads the remaining input.
     pub(super) fn rest(&mut self, rest: &mut Vec<u8>) -> Result<(), Fault> {
         let mut limited = self.by_ref().take(PIECE_BYTES_MAX);
         let read = limited.read_to_end(rest);
@@ -257,8 +254,8 @@ impl<'a> Input<'a> {
         }
     }
 
-    /// The first byte of the next piece of JSON, which is not read yet; `None` at the end. Passes
-    /// blanks, and the byte order marks of files that were joined.
+    /// Returns the first byte of the next JSON token without consuming it, or `None` at EOF. Skips
+    /// whitespace and the byte order marks of concatenated files.
     pub(super) fn peek(&mut self) -> Result<Option<u8>, Fault> {
         loop {
             let line = self.place.line;
@@ -274,8 +271,8 @@ impl<'a> Input<'a> {
         }
     }
 
-    /// One JSON value as far as brackets and quotes tell, from its first byte on. Whether it is
-    /// JSON is for the parser to say.
+    /// Reads one JSON value, delimited by its brackets and quotes. The caller's parser validates
+    /// it.
     pub(super) fn json(&mut self, value: &mut Vec<u8>) -> Result<(), Fault> {
         value.clear();
         let mut frame = Frame::default();
@@ -296,11 +293,12 @@ impl<'a> Input<'a> {
             if value.len() as u64 > PIECE_BYTES_MAX {
                 return Err(self.too_long());
             }
-            // A value that was cut off would take all that follows for its own. As it is looked at
-            // when it has doubled, that costs no more than to read it.
+            // An unterminated value would swallow the rest of the input. Check for syntax errors
+            // each time the size doubles, which keeps the cost linear.
             if value.len() >= look_at_bytes {
                 look_at_bytes = 2 * value.len();
-                // To the parser `-` or `1e` at the end is no number, not the beginning of one.
+                // The parser treats a trailing `-` or `1e` as invalid rather than incomplete, so
+                // leave a trailing number out.
                 let is_of_number = |byte: &u8| b"+-.0123456789Ee".contains(byte);
                 let number = value.iter().rev().take_while(|byte| is_of_number(byte));
                 let before_number = &value[..value.len() - number.count()];
@@ -321,18 +319,19 @@ impl<'a> Input<'a> {
     }
 }
 
-/// How deep in brackets and quotes a JSON value is.
+/// Tracks bracket depth and string state to find the end of a JSON value.
 #[derive(Default)]
 struct Frame {
     depth: usize,
     in_string: bool,
     is_escaped: bool,
-    /// It has neither brackets nor quotes.
+    /// The value has neither brackets nor quotes.
     is_bare: bool,
 }
 
 impl Frame {
-    /// Where the value ends in `bytes`, if it does. `begins` with the value's first byte.
+    /// Returns the end of the value in `bytes`, if it ends there. `is_first` is set if `bytes`
+    /// starts with the value's first byte.
     fn end(&mut self, bytes: &[u8], begins: bool) -> Option<usize> {
         if begins {
             self.is_bare = !matches!(bytes.first(), Some(b'{' | b'[' | b'"'));
@@ -347,7 +346,7 @@ impl Frame {
                 _ if self.is_escaped => self.is_escaped = false,
                 b'\\' if self.in_string => self.is_escaped = true,
                 b'"' => self.in_string = !self.in_string,
-                // No string goes on in the next line: this one was cut off.
+                // A string cannot span lines, so this one is unterminated.
                 b'\n' if self.in_string => return Some(index),
                 _ if self.in_string => {}
                 b'{' | b'[' => self.depth += 1,

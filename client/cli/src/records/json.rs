@@ -1,8 +1,8 @@
-//! Bytes of records inside JSON, and back, so that the bytes survive.
+//! Lossless conversion between record bytes and JSON.
 //!
-//! A value that is a JSON object or array on one line stands in the JSON as it is, byte for byte.
-//! Other text stands as a string, and what is no UTF-8 as base64 under a name of its own
-//! (`value_base64`). Reading turns each of the three back into the same bytes.
+//! A value that is a single-line JSON object or array is embedded verbatim. Other text becomes a
+//! string, and invalid UTF-8 becomes base64 in a separate field (`value_base64`). Parsing any of
+//! the three forms restores the same bytes.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -11,7 +11,7 @@ use headwater_client::Header;
 use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
-/// Appends `"name":…` for bytes that may be null; strings only.
+/// Appends `"name":…` for nullable bytes, never embedding them as JSON.
 pub(crate) fn push_text(out: &mut Vec<u8>, name: &str, bytes: Option<&[u8]>) {
     match bytes.map(std::str::from_utf8) {
         None => push_raw(out, name, b"null"),
@@ -23,7 +23,7 @@ pub(crate) fn push_text(out: &mut Vec<u8>, name: &str, bytes: Option<&[u8]>) {
     }
 }
 
-/// Appends `"name":…` for bytes that may be null; JSON objects and arrays as they are.
+/// Appends `"name":…` for nullable bytes, embedding JSON objects and arrays verbatim.
 pub(crate) fn push_value(out: &mut Vec<u8>, name: &str, bytes: Option<&[u8]>) {
     match bytes {
         Some(bytes) if is_json_on_one_line(bytes) => push_raw(out, name, bytes),
@@ -56,8 +56,8 @@ pub(crate) fn push_string(out: &mut Vec<u8>, text: &str) {
     serde_json::to_writer(out, text).expect("writing a string to memory cannot fail");
 }
 
-/// The bytes that a value in JSON stands for: a string's text, none for null, and of anything else
-/// the JSON itself, byte for byte if it is on one line.
+/// Converts a JSON value to record bytes: a string gives its text and null gives `None`. Any other
+/// value gives its JSON text, verbatim if it is on one line and minified otherwise.
 pub(crate) fn bytes_of(raw: &RawValue) -> serde_json::Result<Option<Bytes>> {
     let json = raw.get();
     Ok(match json.as_bytes() {
@@ -68,7 +68,7 @@ pub(crate) fn bytes_of(raw: &RawValue) -> serde_json::Result<Option<Bytes>> {
     })
 }
 
-/// JSON without the blanks between its parts, as `jq -c` prints it. Numbers keep their digits.
+/// Removes insignificant whitespace, like `jq -c`. Numbers keep their digits.
 fn without_blanks(json: &[u8]) -> Vec<u8> {
     let (mut in_string, mut is_escaped) = (false, false);
     let is_kept = |byte: &u8| {
@@ -80,7 +80,7 @@ fn without_blanks(json: &[u8]) -> Vec<u8> {
     json.iter().copied().filter(is_kept).collect()
 }
 
-/// The bytes of a base64 text.
+/// Decodes base64 text.
 pub(crate) fn from_base64(text: &str) -> Result<Vec<u8>, String> {
     STANDARD
         .decode(text)

@@ -1,4 +1,4 @@
-//! Records from text and to text.
+//! Conversion between text and records.
 
 pub(crate) mod described;
 mod doubt;

@@ -1,19 +1,18 @@
-//! The record that every input form produces.
+//! The record that every input format produces.
 
 use bytes::Bytes;
 use headwater_client::Header;
 
-/// A record as it stands in the input.
+/// A record as parsed from the input.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ParsedRecord {
-    /// The line in which it begins, from one.
+    /// The line on which it starts, counting from 1.
     pub(crate) line: u64,
-    /// Absent is a null key.
+    /// `None` is a null key.
     pub(crate) key: Option<Bytes>,
-    /// Absent is a null value.
+    /// `None` is a null value.
     pub(crate) value: Option<Bytes>,
-    /// In order.
     pub(crate) headers: Vec<Header>,
-    /// Absent: when it is sent.
+    /// `None` means the time of sending.
     pub(crate) timestamp_ms: Option<i64>,
 }

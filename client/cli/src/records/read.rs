@@ -1,4 +1,4 @@
-//! Reading topics from one place to another: what `consume`, `tail` and `quickstart` share.
+//! Reads topics from a start to an end position. Shared by `consume`, `tail` and `quickstart`.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::ops::ControlFlow;
@@ -11,30 +11,26 @@ use jiff::Timestamp;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::position::{From, Until};
 
-/// The newest records over several partitions are gathered before they are shown; at most so
-/// many ...
+/// Maximum records buffered to select the newest N across several partitions.
 const LAST_RECORDS_MAX: u64 = 100_000;
 
-/// ... and so many bytes of them, so that a laptop can hold them.
+/// Maximum bytes buffered for that selection, so that it fits in a laptop's memory.
 const LAST_BYTES_MAX: usize = 256 << 20;
 
-/// What to read.
 #[derive(Clone, Debug)]
 pub(crate) struct ReadPlan {
-    /// Names as the broker is asked for them.
+    /// Topic names as used in requests.
     pub(crate) topics: Vec<String>,
     /// Only these partitions; empty means all.
     pub(crate) partitions: Vec<u32>,
-    /// Where to start.
     pub(crate) from: From,
-    /// Where to end.
     pub(crate) until: Option<Until>,
     /// Wait for new records.
     pub(crate) follow: bool,
 }
 
 impl ReadPlan {
-    /// The time to wait for, in milliseconds since the epoch. It may have come already.
+    /// The end time of a following read, in milliseconds since the epoch. It may be in the past.
     fn awaited_ms(&self) -> Option<i64> {
         match self.until {
             Some(Until::Time(until_ms)) if self.follow => Some(until_ms),
@@ -43,32 +39,31 @@ impl ReadPlan {
     }
 }
 
-/// Takes records; `Break` ends the reading.
+/// Receives records. Returning `Break` ends the read.
 pub(crate) trait Sink {
-    /// One record.
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>>;
-    /// Nothing more is there for the moment.
+    /// Called when no more records are immediately available.
     fn pause(&mut self) -> Outcome;
 }
 
-/// What is to be read of one partition; `end` is exclusive and `u64::MAX` if there is none.
+/// The offsets to read from one partition. `end` is exclusive, or `u64::MAX` if unbounded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Range {
     topic: String,
     partition: u32,
     start: u64,
     end: u64,
-    /// Behind the newest record when the command started.
+    /// The high watermark when the command started.
     high_watermark: u64,
 }
 
-/// Reads everything that the plan says into `sink`.
+/// Reads the records that the plan selects into `sink`.
 pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink) -> Outcome {
     let (mut ranges, mut topics) = (Vec::new(), Vec::new());
     for name in &plan.topics {
         let topic = client.admin().get_topic(name).await;
         let topic = topic.map_err(|error| Failure::from_client(&format!("read {name}"), &error))?;
-        // The same topic may be given by two names, and a partition twice.
+        // A topic may be listed under two names, and a partition twice.
         if topics.contains(&topic.name) {
             continue;
         }
@@ -84,7 +79,7 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
         ranges.extend(ask.ranges(plan).await?);
         topics.push(topic.name);
     }
-    // Records say their topic in full.
+    // Records carry their topic's full name.
     let plan = &ReadPlan {
         topics,
         ..plan.clone()
@@ -96,7 +91,7 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
     let Some(count) = merged else {
         return read_ranges(client, plan, ranges, sink).await;
     };
-    // The newest of each partition are read to its present end, then what is behind that.
+    // Read each partition's newest records up to its current end, then follow from there.
     let (mut newest, mut rest) = (ranges.clone(), ranges);
     newest
         .iter_mut()
@@ -112,7 +107,7 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
     }
 }
 
-/// Reads to the ends, also to a time that is still to come.
+/// Reads the ranges to their ends, including an end time in the future.
 async fn read_ranges(
     client: &Client,
     plan: &ReadPlan,
@@ -127,7 +122,7 @@ async fn read_ranges(
         () = clock_shows(until_ms) => {}
         outcome = stream(client, plan, &mut ranges, sink) => return outcome,
     }
-    // What came shortly before may still be on its way.
+    // Records from just before the end time may not have been read yet.
     for ranges in ranges.chunk_by_mut(|a, b| a.topic == b.topic) {
         let ask = Asking {
             client,
@@ -146,7 +141,8 @@ async fn read_ranges(
     stream(client, &bounded, &mut ranges, sink).await
 }
 
-/// Waits for a time of day; it looks again, as the machine may sleep or its clock be set.
+/// Sleeps until a wall-clock time. Rechecks every minute, because the machine may be suspended or
+/// its clock changed.
 async fn clock_shows(time_ms: i64) {
     while let Ok(left_ms) = u64::try_from(time_ms - Timestamp::now().as_millisecond())
         && left_ms > 0
@@ -186,7 +182,7 @@ async fn show_last(
     Ok(ControlFlow::Continue(()))
 }
 
-/// Records by partition, in order.
+/// Buffered records by partition, in offset order.
 #[derive(Default)]
 struct Gathered {
     partitions: HashMap<(std::sync::Arc<str>, u32), VecDeque<ConsumerRecord>>,
@@ -243,7 +239,7 @@ impl Sink for Gathered {
     }
 }
 
-/// Reads ranges, whose starts move with what was read. May be dropped and called again.
+/// Reads the ranges, advancing their starts. Cancel-safe: it can be dropped and called again.
 async fn stream(
     client: &Client,
     plan: &ReadPlan,
@@ -256,7 +252,7 @@ async fn stream(
     let mut places = HashMap::new();
     let mut builder = client.consumer().until_latest(!plan.follow);
     if plan.follow && plan.partitions.is_empty() && plan.until.is_none() {
-        // Whole topics: partitions that are added later belong to them.
+        // Subscribe to whole topics, so that partitions added later are read too.
         for topic in &plan.topics {
             builder = builder.topic(topic, Position::Earliest);
         }
@@ -274,7 +270,7 @@ async fn stream(
     }
     let mut consumer: Consumer = builder.build().await.map_err(failed)?;
     loop {
-        // What follows at once is taken before anything is shown.
+        // Flush the output only if the next batch is not ready yet.
         let next = consumer.next_batch();
         tokio::pin!(next);
         let batch = match futures::poll!(&mut next) {
@@ -321,7 +317,7 @@ async fn stream(
     sink.pause()
 }
 
-/// Turns places into offsets.
+/// Resolves positions to offsets.
 struct Asking<'a> {
     client: &'a Client,
     topic: &'a str,
@@ -329,7 +325,7 @@ struct Asking<'a> {
 }
 
 impl Asking<'_> {
-    /// What to read of each partition.
+    /// Resolves the range to read from each partition.
     async fn ranges(&self, plan: &ReadPlan) -> Outcome<Vec<Range>> {
         let earliest = self.offsets(Position::Earliest).await?;
         let latest = self.offsets(Position::Latest).await?;
@@ -341,7 +337,7 @@ impl Asking<'_> {
         };
         let ends = match plan.until {
             None if plan.follow => vec![u64::MAX; self.partitions.len()],
-            // The end is told when that time has come.
+            // The end offset is resolved once that time is reached.
             Some(Until::Time(until_ms))
                 if plan.follow && until_ms > Timestamp::now().as_millisecond() =>
             {
@@ -386,8 +382,8 @@ impl Asking<'_> {
         answers.into_iter().map(offset).collect()
     }
 
-    /// Several partitions rarely hold the same offsets, so each starts as near as it can; one
-    /// that was asked for alone must hold it.
+    /// Clamps an offset to each partition's range, because partitions rarely hold the same offsets.
+    /// With a single partition, an offset out of range is an error.
     fn clamp(&self, offset: u64, earliest: &[u64], latest: &[u64]) -> Outcome<Vec<u64>> {
         let bounds = || earliest.iter().copied().zip(latest.iter().copied());
         if let ([partition], Some((low, high))) = (&self.partitions[..], bounds().next())
@@ -426,7 +422,7 @@ mod tests {
     #[test]
     fn the_newest_are_chosen_by_time_and_keep_each_partitions_order() {
         let mut gathered = Gathered::default();
-        // Within partition 0 time runs backwards once; its order is kept all the same.
+        // Timestamps in partition 0 go backwards once. Its order is still kept.
         let records = [
             (0, 0, 10),
             (0, 1, 30),

@@ -1,4 +1,4 @@
-//! Records as lines: `-o` of `consume` and `tail`.
+//! Formats records as lines, for `-o` of `consume` and `tail`.
 
 use std::io::Write;
 use std::str::FromStr;
@@ -11,18 +11,18 @@ use super::template::Template;
 use crate::moment::show_in;
 use crate::talk::Paint;
 
-/// Form of a record.
+/// Output format of a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RecordFormat {
-    /// The value.
+    /// The value only.
     Text,
-    /// Time, place, key and value for people.
+    /// Time, position, key and value, for people.
     Pretty,
-    /// A JSON object with everything.
+    /// A JSON object with all fields.
     Json,
-    /// A JSON object that `produce --format ndjson` takes: the way to copy a topic.
+    /// A JSON object that `produce --format ndjson` accepts, for copying a topic.
     Ndjson,
-    /// What the template says.
+    /// A user-defined template.
     Template(Template),
 }
 
@@ -51,14 +51,14 @@ pub(crate) struct Renderer {
     format: RecordFormat,
     paint: Paint,
     zone: TimeZone,
-    /// Whether each line must say the topic.
+    /// Whether each line includes the topic name.
     topics: bool,
-    /// Stands for a null key or value in text and templates.
+    /// Printed for a null key or value in text and templates.
     null_marker: String,
 }
 
 impl Renderer {
-    /// For the records of one or (`topics`) several topics.
+    /// `show_topic` should be set when reading several topics.
     pub(crate) fn new(
         format: RecordFormat,
         paint: Paint,
@@ -134,7 +134,7 @@ impl Renderer {
     }
 }
 
-/// The fields that can be sent again, and the closing brace.
+/// Appends the fields that `produce` can read back, and the closing brace.
 fn push_record(out: &mut Vec<u8>, record: &ConsumerRecord) {
     push(
         out,
@@ -147,7 +147,7 @@ fn push_record(out: &mut Vec<u8>, record: &ConsumerRecord) {
     out.extend_from_slice(b"}\n");
 }
 
-/// Text that cannot steer the terminal.
+/// Converts bytes to text with control characters escaped, so that it is safe for a terminal.
 fn printable(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
     if !text.contains(char::is_control) {

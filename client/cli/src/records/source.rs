@@ -1,4 +1,4 @@
-//! Where records are read from: a file, stdin, or text of the program's own.
+//! Record sources: a file, stdin, or built-in text.
 
 use std::io::Read;
 use std::path::Path;
@@ -11,35 +11,32 @@ pub(crate) use super::input::Handover;
 use super::input::{Fault, Input, Outbox};
 use crate::failure::{Exit, Failure, Outcome};
 
-/// Hand-overs that may wait for the sender.
+/// Capacity of the channel to the sender, in chunks.
 const HANDOVERS_MAX: usize = 4;
 
-/// Where records are read from.
 pub(crate) struct Source {
     reader: Box<dyn Read + Send>,
-    /// For messages.
+    /// The name used in messages.
     pub(crate) name: String,
-    /// Bytes in all, if that is known.
+    /// Total size, if known.
     pub(crate) size_bytes: Option<u64>,
 }
 
-/// What is read of it, and how.
+/// Options for reading a source.
 #[derive(Clone, Debug)]
 pub(crate) struct Reading {
-    /// Form of the records.
     pub(crate) form: Form,
-    /// Nobody has named that form.
+    /// Whether the format was inferred rather than specified.
     pub(crate) is_guess: bool,
-    /// Encoding of the text.
     pub(crate) charset: Charset,
-    /// Records at the start that are left out.
+    /// Number of records to skip at the start.
     pub(crate) skip: u64,
-    /// Records behind those, at most.
+    /// Maximum records to read after the skipped ones.
     pub(crate) max: u64,
 }
 
 impl Reading {
-    /// All records of this form.
+    /// Options that read all records in this format.
     pub(crate) fn all(form: Form) -> Reading {
         let charset = match form {
             Form::Ndjson | Form::Json => Charset::Json,
@@ -56,7 +53,6 @@ impl Reading {
 }
 
 impl Source {
-    /// Standard input.
     pub(crate) fn stdin() -> Source {
         Source {
             reader: Box::new(std::io::stdin()),
@@ -75,7 +71,7 @@ impl Source {
         }
     }
 
-    /// A file, `-` being stdin.
+    /// Opens a file, or stdin for `-`.
     pub(crate) fn open(path: &Path) -> Outcome<Source> {
         if path == Path::new("-") {
             return Ok(Source::stdin());
@@ -104,8 +100,8 @@ impl Source {
         })
     }
 
-    /// Starts to read, on a thread of its own: a terminal or a pipe may make it wait for ever.
-    /// Records arrive in order, the first failure ends it.
+    /// Starts reading on a dedicated thread, because a terminal or pipe may block forever. Records
+    /// arrive in order, and the first failure ends the stream.
     pub(crate) fn start(self, reading: Reading) -> mpsc::Receiver<Outcome<Handover>> {
         let (sender, receiver) = mpsc::channel(HANDOVERS_MAX);
         std::thread::spawn(move || {
@@ -136,7 +132,7 @@ pub(super) mod tests {
     use super::*;
     use crate::records::parsed::ParsedRecord;
 
-    /// What came of an input.
+    /// The result of reading an input.
     #[derive(Debug, Default)]
     pub(in crate::records) struct Got {
         pub(in crate::records) records: Vec<ParsedRecord>,
@@ -151,7 +147,7 @@ pub(super) mod tests {
             self.records.iter().map(text_of).collect()
         }
 
-        /// Where it failed, why, and the remedy.
+        /// The failure's full message.
         pub(in crate::records) fn failed(&self) -> String {
             self.failure
                 .as_ref()
@@ -167,12 +163,12 @@ pub(super) mod tests {
         }
     }
 
-    /// Reads an input whole.
+    /// Reads a complete input.
     pub(in crate::records) fn read_all(reading: Reading, input: &[u8]) -> Got {
         read_in_pieces(reading, input, &[])
     }
 
-    /// Reads an input of which the second part arrives after the first.
+    /// Reads an input that arrives in two parts.
     fn read_in_pieces(reading: Reading, first: &[u8], second: &[u8]) -> Got {
         let pieces = Cursor::new(first.to_vec()).chain(Cursor::new(second.to_vec()));
         let source = Source {
@@ -182,7 +178,7 @@ pub(super) mod tests {
         };
         let (mut got, mut receiver) = (Got::default(), source.start(reading));
         while let Some(handover) = receiver.blocking_recv() {
-            assert!(got.failure.is_none(), "nothing comes behind a failure");
+            assert!(got.failure.is_none(), "a failure must be the last item");
             match handover {
                 Ok(handover) => {
                     got.records.extend(handover.records);

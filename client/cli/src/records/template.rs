@@ -1,4 +1,4 @@
-//! `-o template=…`: a line of one's own for each record.
+//! `-o template=…`: a user-defined line for each record.
 
 use std::str::FromStr;
 
@@ -7,7 +7,6 @@ use headwater_client::ConsumerRecord;
 use super::json;
 use crate::moment::show_utc;
 
-/// A parsed template.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Template {
     parts: Vec<Part>,
@@ -27,12 +26,12 @@ enum Part {
     Header(String),
 }
 
-/// What can stand in braces, for messages and help.
+/// The available placeholders, for messages and help.
 pub(crate) const FIELDS: &str = "{topic} {partition} {offset} {key} {value} {time} {timestamp_ms} \
                                  {headers} {header:NAME}";
 
 impl Template {
-    /// Appends the record's text; `null` stands for a null key or value.
+    /// Appends the record's text. `null` is printed for a null key or value.
     pub(crate) fn render(&self, out: &mut Vec<u8>, record: &ConsumerRecord, null: &[u8]) {
         for part in &self.parts {
             match part {
@@ -61,7 +60,7 @@ impl Template {
     }
 }
 
-/// A JSON array, `[]` if there are none.
+/// Appends the headers as a JSON array, `[]` if there are none.
 fn push_headers(out: &mut Vec<u8>, record: &ConsumerRecord) {
     let mut field = Vec::new();
     json::push_headers(&mut field, &record.headers);

@@ -6,17 +6,17 @@ use super::doubt::{note_described, refuse_document};
 use super::input::{Fault, Input};
 use super::parsed::ParsedRecord;
 
-/// What stands in a line: the value, or key and value if there is a separator.
+/// The layout of a line: a value, or a key and a value if there is a separator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Lines {
-    /// Stands between key and value; never empty.
+    /// Separates key and value. Never empty.
     pub(crate) key_separator: Option<String>,
-    /// Stands for a null key or value.
+    /// Text that represents a null key or value.
     pub(crate) null_marker: Option<String>,
 }
 
 impl Lines {
-    /// Reads all lines; `is_guess` if nobody has said that the input is lines.
+    /// Reads all lines. `is_inferred` is set if the user did not specify the text format.
     pub(super) fn read(&self, input: &mut Input<'_>, is_guess: bool) -> Result<(), Fault> {
         let (mut text, mut line) = (Vec::new(), 0);
         let (mut returns, mut is_plain) = (false, true);
@@ -48,7 +48,7 @@ impl Lines {
         Ok(())
     }
 
-    /// The record of a line; a blank one without key and value is none.
+    /// Parses a line. With a separator, a blank line gives `None`.
     fn record(&self, line: &[u8]) -> Result<Option<ParsedRecord>, String> {
         let (key, value) = match &self.key_separator {
             None => (None, line),
@@ -84,7 +84,7 @@ impl Lines {
     }
 }
 
-/// What is odd about the bytes of a line, and an encoding in which they may be text.
+/// Checks for bytes that suggest another encoding. Returns a description and that encoding.
 fn oddity(line: &[u8]) -> Option<(&'static str, &'static str)> {
     if line.contains(&0) {
         return Some(("has zero bytes", "utf-16le"));

@@ -1,4 +1,5 @@
-//! An API server that says what it is told to, and opens tunnels as a kubelet would.
+//! A mock Kubernetes API server that serves scripted objects and opens port-forward tunnels like a
+//! kubelet.
 
 use std::collections::HashMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -13,10 +14,11 @@ use tungstenite::{Message, WebSocket};
 
 use crate::support::{Run, finish, program};
 
-/// What there is at a path; `None` is 404, as for kinds that are not known. A string is sent as plain text.
+/// Returns the object at a path. `None` gives 404, as for an unknown kind. A string is sent as
+/// plain text.
 type Objects = dyn Fn(&str) -> Option<Value> + Send + Sync;
 
-/// The server, and a kubeconfig that leads to it.
+/// The mock server, and a kubeconfig that points to it.
 pub(crate) struct Api {
     dir: tempfile::TempDir,
     state: Arc<State>,
@@ -25,13 +27,13 @@ pub(crate) struct Api {
 struct State {
     objects: Box<Objects>,
     asked: Mutex<Vec<String>>,
-    /// Where the tunnels to a pod end.
+    /// The backend address of each `POD:PORT`.
     backends: Mutex<HashMap<String, SocketAddr>>,
     tunnels: Mutex<Vec<TcpStream>>,
 }
 
 impl Api {
-    /// Starts one; it ends with the tests.
+    /// Starts a server that runs until the test process exits.
     pub(crate) fn start(objects: impl Fn(&str) -> Option<Value> + Send + Sync + 'static) -> Api {
         let state = Arc::new(State {
             objects: Box::new(objects),
@@ -52,12 +54,11 @@ impl Api {
         Api { dir, state }
     }
 
-    /// The file.
     pub(crate) fn kubeconfig(&self) -> PathBuf {
         self.dir.path().join("kubeconfig")
     }
 
-    /// The program, with the kubeconfig and contexts of its own.
+    /// The CLI command, with this kubeconfig and its own contexts file.
     pub(crate) fn command(&self) -> Command {
         let mut command = program();
         command.env("KUBECONFIG", self.kubeconfig());
@@ -65,33 +66,33 @@ impl Api {
         command
     }
 
-    /// Runs it to its end.
+    /// Runs the CLI to completion.
     pub(crate) fn run(&self, args: &[&str]) -> Run {
         finish(self.command().args(args))
     }
 
-    /// Every request so far: method, path with query, body.
+    /// Returns every request so far: method, path with query, and body.
     pub(crate) fn asked(&self) -> Vec<String> {
         self.state.asked.lock().expect("no panic").clone()
     }
 
-    /// Where tunnels to `POD:PORT` end. Other tunnels are forbidden.
+    /// Sets the backend of tunnels to `POD:PORT`. Tunnels to other targets are forbidden.
     pub(crate) fn backend(&self, target: &str, address: SocketAddr) {
         let mut backends = self.state.backends.lock().expect("no panic");
         backends.insert(target.to_owned(), address);
     }
 
-    /// Ends all tunnels, as when their pod ends.
+    /// Closes all tunnels, as when their pod dies.
     pub(crate) fn cut(&self) {
         for tunnel in self.state.tunnels.lock().expect("no panic").drain(..) {
-            // It may have ended already.
+            // It may already be closed.
             let _ = tunnel.shutdown(Shutdown::Both);
         }
     }
 }
 
 impl State {
-    /// Answers one request after the other.
+    /// Serves the requests of one connection sequentially.
     fn serve(&self, stream: TcpStream) {
         let mut reader = BufReader::new(stream.try_clone().expect("a second handle"));
         let mut writer = stream;
@@ -138,8 +139,8 @@ impl State {
         }
     }
 
-    /// Carries bytes between a websocket and the pod's backend: channel 0 is data, 1 is errors, and
-    /// each begins with the port.
+    /// Relays bytes between a websocket and the pod's backend. Channel 0 is data and 1 is errors;
+    /// each starts with the port number.
     fn tunnel(&self, mut client: TcpStream, pod: &str, port: u16, head: &str) {
         let backend = self
             .backends
@@ -148,7 +149,7 @@ impl State {
             .get(&format!("{pod}:{port}"))
             .copied();
         let Some(backend) = backend else {
-            // The client may have gone.
+            // The client may have disconnected.
             let _ = client.write_all(b"HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n");
             return;
         };
@@ -179,7 +180,7 @@ impl State {
                     return;
                 }
             }
-            // The client may have gone first.
+            // The client may have disconnected first.
             let _ = writer.close(None);
         });
         let mut reader = WebSocket::from_raw_socket(client, Role::Server, None);

@@ -1,4 +1,4 @@
-//! A broker of one's own: `headwater quickstart` on a free port and a fresh directory.
+//! A private broker for one test: `headwater quickstart` on a free port and a fresh directory.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -6,17 +6,17 @@ use std::process::{Child, Stdio};
 
 use crate::support::{Run, program, run, run_with_input};
 
-/// Ends with the test.
+/// Killed on drop.
 pub(crate) struct Broker {
     child: Child,
     pub(crate) endpoint: String,
-    /// What quickstart said until it served.
+    /// The quickstart's output up to the point where it was serving.
     pub(crate) said: String,
     dir: tempfile::TempDir,
 }
 
 impl Broker {
-    /// Starts one and waits until it serves.
+    /// Starts a broker and waits until it is serving.
     pub(crate) fn start() -> Broker {
         Broker::start_in(tempfile::tempdir().expect("a directory"))
     }
@@ -48,30 +48,29 @@ impl Broker {
         }
     }
 
-    /// Runs the program against it.
+    /// Runs the CLI against this broker.
     pub(crate) fn run(&self, args: &[&str]) -> Run {
         run(&[args, &["--endpoint", &self.endpoint]].concat())
     }
 
-    /// Runs the program against it with `input` on stdin.
+    /// Runs the CLI against this broker, with `input` on stdin.
     pub(crate) fn run_with_input(&self, args: &[&str], input: &[u8]) -> Run {
         run_with_input(&[args, &["--endpoint", &self.endpoint]].concat(), input)
     }
 
-    /// Ctrl-C; the exit code.
+    /// Sends SIGINT and returns the exit code.
     pub(crate) fn interrupt(&mut self) -> Option<i32> {
         interrupt(&self.child);
         self.child.wait().expect("it ends").code()
     }
 
-    /// Ctrl-C, and the same directory again.
+    /// Stops the broker and starts it again on the same directory.
     pub(crate) fn restart(mut self) -> Broker {
         assert_eq!(self.interrupt(), Some(0));
         let dir = std::mem::replace(&mut self.dir, tempfile::tempdir().expect("a directory"));
         Broker::start_in(dir)
     }
 
-    /// Its data directory.
     pub(crate) fn dir(&self) -> &Path {
         self.dir.path()
     }
@@ -79,7 +78,7 @@ impl Broker {
 
 impl Drop for Broker {
     fn drop(&mut self) {
-        // It may have ended already.
+        // It may already have exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -96,7 +95,7 @@ pub(crate) fn quickstart(dir: &Path, listen: &str) -> std::process::Command {
     command
 }
 
-/// Ctrl-C.
+/// Sends SIGINT.
 pub(crate) fn interrupt(child: &Child) {
     let status = std::process::Command::new("kill")
         .args(["-INT", &child.id().to_string()])

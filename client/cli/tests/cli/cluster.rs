@@ -8,12 +8,12 @@ use crate::broker::interrupt;
 use crate::port::free_port;
 use crate::support::{Run, program, run, run_with_input};
 
-/// Ends with the test, and its brokers with it.
+/// Killed on drop, together with its brokers.
 pub(crate) struct Cluster {
     child: Child,
     stdout: BufReader<ChildStdout>,
     pub(crate) endpoint: String,
-    /// Processes of the brokers.
+    /// Process ids of the brokers.
     pub(crate) brokers: Vec<String>,
 }
 
@@ -72,13 +72,13 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        // It may have ended already.
+        // It may already have exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// Brokers keep the ports of their files: here free ones, for other tests run beside this one.
+/// Writes broker configuration files with free ports, because other tests run concurrently.
 pub(crate) fn choose_ports(dir: &Path, brokers: usize) {
     for number in 1..=brokers {
         let name = format!("broker-{number}");

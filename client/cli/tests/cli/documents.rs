@@ -1,6 +1,7 @@
-//! Every command in a shell block of the documents runs here, or [`NOT_RUN`] says why not.
+//! Runs every command in the documentation's shell blocks, unless [`NOT_RUN`] gives a reason not
+//! to.
 //!
-//! Subcommands and flags of `headwater` are also checked in running text and in commands that do not run.
+//! Subcommands and flags of `headwater` are also checked in prose and in commands that are not run.
 
 use std::fs;
 use std::path::Path;
@@ -25,7 +26,8 @@ const ONE_BROKER: &[&str] = &[
 /// Pages whose `headwater` commands run against three brokers.
 const THREE_BROKERS: &[&str] = &["docs/tutorial.md", "docs/operations/cluster.md"];
 
-/// Start of `page#heading`, start of the command, and why it does not run here. An empty start matches everything.
+/// Prefix of `page#heading`, prefix of the command, and the reason it is not run here. An empty
+/// prefix matches everything.
 #[rustfmt::skip]
 const NOT_RUN: &[(&str, &str, &str)] = &[
     ("", "kind ", "needs Docker; not tested"),
@@ -202,7 +204,7 @@ fn commands(page: &str) -> Vec<Documented> {
     found
 }
 
-/// The Markdown files below a folder, which is empty or ends with a slash.
+/// The Markdown files below a directory, which is empty or ends with a slash.
 fn pages(folder: &str) -> Vec<String> {
     let mut found = Vec::new();
     for entry in fs::read_dir(Path::new(ROOT).join(folder)).expect("a folder") {

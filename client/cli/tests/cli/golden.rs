@@ -1,5 +1,5 @@
-//! Help texts and errors, word for word. `HEADWATER_BLESS=1 cargo test -p headwater-cli` writes
-//! the files anew; the diff is the review.
+//! Golden files of help texts and errors. `HEADWATER_BLESS=1 cargo test -p headwater-cli`
+//! regenerates them; review the diff.
 
 use std::path::Path;
 

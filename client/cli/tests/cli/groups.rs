@@ -17,7 +17,7 @@ fn a_group_reads_each_record_once_and_can_be_moved() {
             .map(str::to_owned)
             .collect::<Vec<_>>()
     };
-    // The first one stops within a batch.
+    // The first consumer stops in the middle of a batch.
     let mut lines = consume("300");
     lines.extend(consume("542"));
     lines.sort_unstable();

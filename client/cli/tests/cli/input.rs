@@ -7,7 +7,7 @@ use std::process::Command;
 use crate::broker::Broker;
 use crate::support::{Run, finish, program, run};
 
-/// The program in the directory `work`, with another home directory.
+/// The CLI with working directory `work` and a different home directory.
 fn at_home(home: &Path, work: &Path) -> Command {
     let mut command = program();
     command.env("HOME", home).current_dir(work);
@@ -113,7 +113,7 @@ fn with_file(command: &[&str], content: &[u8]) -> Run {
     finish(program().args(command).arg(file.path()))
 }
 
-/// The same text as editors, terminals and web pages save it.
+/// Variants of a text as editors, terminals and web pages save it.
 fn saved_variants(text: &str) -> [String; 7] {
     [
         text.to_owned(),

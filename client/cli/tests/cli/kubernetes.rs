@@ -1,4 +1,4 @@
-//! The commands for Kubernetes against an API server that says what it is told to.
+//! The Kubernetes commands against a mock API server.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -55,7 +55,7 @@ pub(crate) fn demo(path: &str) -> Option<Value> {
     }
 }
 
-/// A Topic that waits for the operator, and one that does not.
+/// One Topic that is stuck in deletion, and one that is not being deleted.
 fn stuck(path: &str) -> Option<Value> {
     let metadata = |name: &str, deleted: Option<&str>| {
         json!({
@@ -112,7 +112,7 @@ fn flags_that_choose_an_address_do_not_choose_a_kubernetes() {
     assert_eq!(api.asked(), Vec::<String>::new());
 }
 
-/// Has the kubeconfig name another server, and gives the one before.
+/// Replaces the server URL in the kubeconfig and returns the old one.
 fn rename_server(api: &Api, url: &str) -> String {
     let text = std::fs::read_to_string(api.kubeconfig()).expect("it is there");
     let start = text.find("http://").expect("it has a server");
@@ -122,7 +122,8 @@ fn rename_server(api: &Api, url: &str) -> String {
     old.to_owned()
 }
 
-/// A proxy whose tunnels all lead to `server`, and the first line of each request for one.
+/// Starts a proxy that tunnels everything to `server`. Also returns the request line of each
+/// CONNECT.
 fn proxy(server: SocketAddr) -> (SocketAddr, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("it is bound");
@@ -169,7 +170,7 @@ fn a_proxy_leads_to_an_api_server_that_is_elsewhere() {
                 .all(|line| line == "CONNECT k8s.example:8080 HTTP/1.1"),
         "{asked:?}"
     );
-    // As with kubectl, one on this machine is reached without it.
+    // As in kubectl, a local server bypasses the proxy.
     rename_server(&api, &server);
     status();
     assert_eq!(tunnels(), Vec::<String>::new());
@@ -338,7 +339,7 @@ fn with_pod(path: &str, name: &str) -> Option<Value> {
     }
 }
 
-/// Answers each line with its own name and the line.
+/// Starts a server that echoes each line, prefixed with `name`.
 fn echo(name: &'static str) -> SocketAddr {
     server(move |stream| {
         for line in BufReader::new(&stream).lines().map_while(Result::ok) {
@@ -349,7 +350,7 @@ fn echo(name: &'static str) -> SocketAddr {
     })
 }
 
-/// A connection that says one line and hears another.
+/// A line-based request and response client.
 struct Line(BufReader<TcpStream>);
 
 impl Line {

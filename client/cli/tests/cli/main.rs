@@ -1,4 +1,4 @@
-//! The program as its users meet it: arguments in, stdout, stderr and exit code out.
+//! Black-box tests of the CLI: arguments in; stdout, stderr and exit code out.
 
 mod api_server;
 #[cfg(feature = "embedded")]

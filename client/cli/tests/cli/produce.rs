@@ -1,4 +1,4 @@
-//! Records from what people have: files of every kind, and inputs that go wrong in the middle.
+//! `produce` with files of every kind, and with inputs that fail partway.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
@@ -12,7 +12,7 @@ fn topic(broker: &Broker, partitions: &str) {
         .exits(0);
 }
 
-/// The values of the topic, as numbers in order.
+/// The topic's values as sorted numbers.
 fn numbers(broker: &Broker) -> Vec<u32> {
     let values = broker.run(&["consume", "t"]).exits(0).stdout;
     let number = |line: &str| line.parse().expect("it is a number");
@@ -65,7 +65,7 @@ fn a_record_that_is_too_large_leaves_those_before_it() {
     let mut input: Vec<u8> = (1..=100)
         .flat_map(|number| format!("{number}\n").into_bytes())
         .collect();
-    // Noise, which no codec makes smaller.
+    // Incompressible data.
     let mut state = 1_u32;
     input.extend(
         std::iter::repeat_with(|| {
@@ -184,7 +184,7 @@ fn what_was_typed_is_sent_before_more_is_waited_for() {
         stdin
             .write_all(b"{\"value\":1}\n{\"val")
             .expect("it can be written");
-        // The second record is only begun.
+        // The second record is still incomplete.
         let follow = ["consume", "t", "-f", "--from", "begin", "--max", "1"];
         let first = broker.run(&follow).exits(0).stdout;
         assert!(first.contains('1'), "{first}");
@@ -222,7 +222,7 @@ fn a_time_in_seconds_is_told_of_while_the_input_goes_on() {
     drop(stdin);
     assert!(
         child.wait().expect("it ends").success(),
-        "it is stored all the same"
+        "it is stored anyway"
     );
 }
 
@@ -246,7 +246,7 @@ fn a_follower_ends_with_the_program_that_reads_it() {
         let mut line = String::new();
         stdout.read_line(&mut line).expect("it can be read");
         assert_eq!(line, "a\n");
-        // Nothing more comes, so nothing is written into the broken pipe.
+        // No more records arrive, so the command must notice without writing to the pipe.
         drop(stdout);
         assert!(child.wait().expect("it ends").success(), "{command:?}");
     }
@@ -280,7 +280,7 @@ fn a_follower_waits_for_the_time_at_which_it_is_to_end() {
         .exits(0);
     assert_eq!((next(), next()), ("b\n".to_owned(), String::new()));
     assert!(child.wait().expect("it ends").success());
-    // Without such a record the clock ends it.
+    // Without a later record, the wall clock ends the read.
     let output = consume("@+1s").wait_with_output().expect("it ends");
     assert_eq!(String::from_utf8_lossy(&output.stdout), "a\nb\n");
     assert!(output.status.success());

@@ -1,4 +1,4 @@
-//! One binary is the command line, the broker and the operator.
+//! The same binary is the CLI, the broker and the operator.
 
 use std::process::Command;
 

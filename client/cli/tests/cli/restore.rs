@@ -1,4 +1,5 @@
-//! What `headwater restore` and `tier release` refuse before they look into any bucket, and a bucket with nothing in it.
+//! Argument checks of `headwater restore` and `tier release`, and their behaviour with an empty
+//! bucket.
 
 use crate::support::run;
 
@@ -47,7 +48,7 @@ fn releasing_wants_a_yes_and_a_hold_that_is_there() {
     let yes = [&release(old)[..], &["--yes"]].concat();
     run(&yes)
         .exits(1)
-        .says("nobody holds the objects of cluster");
+        .says("there is no hold on the objects of cluster");
     let folder = dir.path().join(old);
     std::fs::create_dir(&folder).expect("it can be made");
     let hold = |holder: &str| folder.join(format!("hold-{holder}"));

@@ -1,4 +1,4 @@
-//! Records in and out, and what everything exits with.
+//! Produce and consume round trips, and exit codes.
 
 use std::io::{BufRead, BufReader, Read};
 use std::process::Stdio;
@@ -35,7 +35,7 @@ fn quickstart_shows_the_flights_and_finds_them_again() {
             broker.said
         );
     }
-    // It shows how a tier works, in a folder of its own directory.
+    // The quickstart demonstrates tiering, in a subdirectory of its data directory.
     let status = broker.run(&["tier", "status"]).exits(0).stdout;
     assert!(
         status.starts_with("tier          fs:\nstate         reachable\n"),
@@ -54,7 +54,7 @@ fn quickstart_shows_the_flights_and_finds_them_again() {
             again.said
         );
     }
-    // The port and the directory are taken now.
+    // The port and the directory are now in use.
     let other = tempfile::tempdir().expect("a directory");
     finish(&mut quickstart(other.path(), &again.endpoint))
         .exits(1)
@@ -237,7 +237,7 @@ fn a_reader_that_has_enough_ends_the_program_silently() {
         .spawn()
         .expect("the program starts");
     drop(child.stdout.take());
-    // The first write may have happened before; more records make another.
+    // The first write may have preceded the close. More records force another.
     broker
         .run(&["produce", "flights", "--file", SAMPLE])
         .exits(0);
@@ -383,7 +383,7 @@ fn doctor_waits_for_a_broker_that_is_still_starting() {
         let endpoint = endpoint.clone();
         std::thread::spawn(move || run(&["doctor", "--wait", "1m", "--endpoint", &endpoint]))
     };
-    // Its first look finds nobody.
+    // The first attempt finds no broker.
     std::thread::sleep(Duration::from_millis(500));
     let dir = tempfile::tempdir().expect("a directory");
     let mut broker = quickstart(dir.path(), &endpoint)

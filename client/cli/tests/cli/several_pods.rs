@@ -1,4 +1,5 @@
-//! The commands for Kubernetes against a Cluster of three pods. Kubernetes lists all as ready, even the dead ones.
+//! The Kubernetes commands against a Cluster of three pods. Kubernetes lists all as ready, even
+//! dead ones.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Stdio};
@@ -16,7 +17,7 @@ fn three(path: &str) -> Option<Value> {
     }
 }
 
-/// `demo-0` is dead. The other pods lead to the broker.
+/// `demo-0` is dead. The other pods forward to the broker.
 fn with_a_dead_pod(broker: &Broker) -> Api {
     let api = Api::start(three);
     api.backend("demo-0:7650", server(drop));
@@ -25,12 +26,12 @@ fn with_a_dead_pod(broker: &Broker) -> Api {
     api
 }
 
-/// A command that ends with the test.
+/// A child process that is killed on drop.
 struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // It may have ended already.
+        // It may already have exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
@@ -78,7 +79,8 @@ fn an_imported_context_skips_a_dead_pod_and_outlives_its_own() {
     assert!(api.asked().concat().contains("demo-2/portforward"));
 }
 
-/// The Kafka port is fixed, so the test takes a loopback address of its own. Only Linux has those by default.
+/// The Kafka port is fixed, so the test uses its own loopback address. Only Linux provides those by
+/// default.
 #[cfg(target_os = "linux")]
 #[test]
 fn the_kafka_port_moves_to_a_pod_whose_broker_answers() {

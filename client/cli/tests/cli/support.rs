@@ -1,10 +1,10 @@
-//! Runs the program.
+//! Helpers that run the CLI.
 
 #[cfg(feature = "embedded")]
 use std::io::Write;
 use std::process::{Command, Stdio};
 
-/// What a run left behind.
+/// The output and exit code of a run.
 pub(crate) struct Run {
     pub(crate) stdout: String,
     pub(crate) stderr: String,
@@ -12,7 +12,7 @@ pub(crate) struct Run {
     pub(crate) code: Option<i32>,
 }
 
-/// The program, away from the user's own settings and from any terminal.
+/// The CLI command, isolated from the user's settings and from any terminal.
 pub(crate) fn program() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
     for name in ["ENDPOINT", "CONTEXT", "NAMESPACE", "LOG"] {
@@ -28,12 +28,12 @@ pub(crate) fn program() -> Command {
     command
 }
 
-/// Runs it to its end.
+/// Runs the CLI to completion.
 pub(crate) fn run(args: &[&str]) -> Run {
     finish(program().args(args))
 }
 
-/// Runs it to its end with `input` on stdin.
+/// Runs the CLI to completion with `input` on stdin.
 #[cfg(feature = "embedded")]
 pub(crate) fn run_with_input(args: &[&str], input: &[u8]) -> Run {
     let mut child = program()
@@ -46,7 +46,7 @@ pub(crate) fn run_with_input(args: &[&str], input: &[u8]) -> Run {
     let mut stdin = child.stdin.take().expect("it is piped");
     let input = input.to_vec();
     let writer = std::thread::spawn(move || {
-        // A program that ends early does not read everything.
+        // A program that exits early does not read all its input.
         let _ = stdin.write_all(&input);
     });
     let output = child.wait_with_output().expect("the program ends");
@@ -54,7 +54,7 @@ pub(crate) fn run_with_input(args: &[&str], input: &[u8]) -> Run {
     Run::from(output)
 }
 
-/// Runs a prepared command to its end.
+/// Runs a prepared command to completion.
 pub(crate) fn finish(command: &mut Command) -> Run {
     Run::from(command.output().expect("the program starts"))
 }
@@ -70,7 +70,7 @@ impl From<std::process::Output> for Run {
 }
 
 impl Run {
-    /// Asserts the exit code, and shows what was said otherwise.
+    /// Asserts the exit code, and prints the output on a mismatch.
     #[track_caller]
     pub(crate) fn exits(self, code: i32) -> Run {
         assert_eq!(
@@ -83,7 +83,7 @@ impl Run {
         self
     }
 
-    /// Asserts what stderr says.
+    /// Asserts that stderr contains `part`.
     #[track_caller]
     pub(crate) fn says(self, part: &str) -> Run {
         assert!(

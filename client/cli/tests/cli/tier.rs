@@ -1,4 +1,4 @@
-//! The tier on the command line, against a broker that says what it is told to.
+//! The tier commands against a scripted broker.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
@@ -14,7 +14,7 @@ use tonic::{Request, Response, Status};
 
 use crate::support::{Run, run};
 
-/// A broker with one topic, `default/orders`, that is tiered by default.
+/// A fake broker with one topic, `default/orders`, that is tiered by default.
 struct Fake {
     shared: Arc<Shared>,
     endpoint: String,
@@ -23,9 +23,9 @@ struct Fake {
 
 struct Shared {
     has_tier: bool,
-    /// What a check says.
+    /// The events that `VerifyTier` streams.
     events: Vec<Event>,
-    /// The topic's own settings.
+    /// The topic's explicit settings.
     config: Mutex<v1::TopicConfig>,
     verified: Mutex<Vec<v1::VerifyTierRequest>>,
 }
@@ -126,7 +126,7 @@ impl TierService for Shared {
     }
 }
 
-/// The calls that no test makes; spelled as the trait's macro does.
+/// Stubs the RPCs that no test calls, in the form that `async_trait` expands to.
 macro_rules! unimplemented_calls {
     ($($name:ident: $request:ident => $response:ident),* $(,)?) => {
         $(fn $name<'a, 'b>(
@@ -159,7 +159,7 @@ impl TopicService for Shared {
     ) -> Result<Response<v1::UpdateTopicResponse>, Status> {
         let request = request.into_inner();
         let wanted = request.topic.unwrap_or_default();
-        assert_eq!(wanted.revision, 7, "only what was told about is changed");
+        assert_eq!(wanted.revision, 7, "the update must be conditional on the previewed revision");
         let config = wanted.config.unwrap_or_default();
         if !request.validate_only {
             *self.config.lock().expect("nobody panicked") = config;

@@ -1,4 +1,4 @@
-//! What can be said without a broker.
+//! Behaviour that needs no broker.
 
 use crate::support::{finish, program, run};
 

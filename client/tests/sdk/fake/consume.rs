@@ -21,7 +21,7 @@ pub(crate) struct Consumer(pub(crate) Arc<Shared>, pub(crate) i32);
 
 type Answer = Result<v1::SubscribeResponse, Status>;
 
-/// An error as brokers answer it.
+/// Builds a status with Headwater's error details.
 pub(crate) fn status(code: Code, reason: &str, facts: &[(&str, &str)], retriable: bool) -> Status {
     let mut details = ErrorDetails::new();
     let facts = facts
@@ -38,7 +38,7 @@ pub(crate) fn status(code: Code, reason: &str, facts: &[(&str, &str)], retriable
     Status::with_error_details(code, "the fake says so", details)
 }
 
-/// An error of one entry as that of a whole call.
+/// Converts a per-entry error to the status of a whole call.
 pub(crate) fn from_entry(error: v1::Error) -> Status {
     let facts: Vec<_> = error.metadata.iter().map(|(a, b)| (&**a, &**b)).collect();
     status(Code::Unavailable, &error.reason, &facts, error.retriable)
@@ -57,7 +57,7 @@ impl ConsumerService for Consumer {
 
     type ConsumeStream = Pin<Box<dyn Stream<Item = Result<v1::ConsumeResponse, Status>> + Send>>;
 
-    /// A group whose members read nothing.
+    /// A group whose members are assigned no partitions.
     async fn consume(
         &self,
         request: Request<tonic::Streaming<v1::ConsumeRequest>>,
@@ -260,7 +260,8 @@ fn read(state: &mut State, id: Option<i32>, place: &mut Place) -> Option<Answer>
     }))
 }
 
-/// At most `count` batches from the one on that holds `offset`, and the offset behind them.
+/// Returns up to `count` batches, starting with the one that holds `offset`, and the offset after
+/// them.
 fn batches_at(log: &FakePartition, offset: u64, count: usize) -> Option<(Bytes, u64)> {
     let end = |batch: &headwater_record::Batch| batch.header().end_offset().get();
     let behind = log.batches.iter().skip_while(|batch| end(batch) <= offset);

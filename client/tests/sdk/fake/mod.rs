@@ -1,4 +1,5 @@
-//! Brokers in memory that keep the contract, and break it off when told to. All brokers of a cluster have the same records.
+//! In-memory brokers that follow the protocol and inject faults on request. All brokers of a
+//! cluster share the same records.
 
 mod consume;
 mod partition;
@@ -24,25 +25,25 @@ use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 use tokio_stream::wrappers::TcpListenerStream;
 
-/// What goes wrong with a batch that arrives.
+/// A fault to inject for an incoming batch.
 #[derive(Clone, Debug)]
 pub(crate) enum Fault {
-    /// Nothing.
+    /// No fault.
     None,
-    /// It is refused.
+    /// The batch is rejected.
     Refuse {
         reason: &'static str,
         retriable: bool,
     },
-    /// The stream ends before it is stored.
+    /// The stream ends before the batch is stored.
     CutBefore,
-    /// It is stored, and the stream ends before the answer.
+    /// The batch is stored, and the stream ends before the response.
     CutAfter,
-    /// It is stored and never answered.
+    /// The batch is stored but never acknowledged.
     Swallow,
 }
 
-/// A batch as it arrived.
+/// A batch as it was received.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Arrival {
     pub(crate) stream: u64,
@@ -55,50 +56,51 @@ pub(crate) struct State {
     pub(crate) cluster_id: String,
     /// Addresses of the brokers; their ids count from 1.
     pub(crate) brokers: Vec<String>,
-    /// Brokers that do not run.
+    /// Ids of the stopped brokers.
     pub(crate) stopped: HashSet<i32>,
-    /// Brokers that keep their connections and answer nothing.
+    /// Ids of the brokers that keep their connections open but never respond.
     pub(crate) frozen: HashSet<i32>,
-    /// Who coordinates all groups.
+    /// Id of the coordinator of all groups.
     pub(crate) coordinator: i32,
-    /// How often somebody asked who leads.
+    /// Number of metadata requests received.
     pub(crate) metadata_requests: usize,
     pub(crate) topics: BTreeMap<String, Vec<FakePartition>>,
-    /// Taken in turn by batches that arrive.
+    /// Each incoming batch consumes the next fault.
     pub(crate) faults: VecDeque<Fault>,
     pub(crate) arrivals: Vec<Arrival>,
-    /// While set, batches are stored and answers wait.
+    /// While set, batches are stored but their acknowledgements are held back.
     pub(crate) hold_acks: bool,
     pub(crate) credit_bytes: i64,
-    /// Most bytes that were unacknowledged on a stream, single batches excepted.
+    /// Peak unacknowledged bytes on a stream, not counting single batches.
     pub(crate) outstanding_bytes_max: i64,
-    /// Most batches of one partition that were unacknowledged.
+    /// Peak unacknowledged batches of one partition.
     pub(crate) outstanding_batches_max: usize,
     pub(crate) next_stream: u64,
     pub(crate) next_producer: i64,
     pub(crate) named_producers: HashMap<String, (i64, i32)>,
-    /// Ends the next subscription messages with these.
+    /// Each subscription message consumes the next status. One other than `Ok` ends the stream.
     pub(crate) subscribe_faults: VecDeque<tonic::Status>,
     pub(crate) subscriptions: Vec<v1::SubscribeRequest>,
-    /// Batches of one subscription message, at most.
+    /// Maximum batches per subscription message.
     pub(crate) message_batches: usize,
 }
 
 pub(crate) struct Shared {
     pub(crate) state: Mutex<State>,
-    /// Something changed: acks may go on, records are there.
+    /// Notified when acknowledgements are released or records are appended.
     pub(crate) changed: Notify,
     pub(crate) draining: watch::Sender<bool>,
 }
 
-/// The broker that is asked, if it has to answer itself.
+/// Returns the broker's id if the request disables forwarding.
 pub(crate) fn asked<T>(request: &tonic::Request<T>, id: i32) -> Option<i32> {
     let is_direct = request.metadata().contains_key("headwater-direct");
     is_direct.then_some(id)
 }
 
 impl State {
-    /// What broker `id` answers if it does not lead a partition. Without an id it hands the request on to a leader that runs.
+    /// Returns `NOT_LEADER` if broker `id` does not lead the partition. Without an id the request
+    /// is forwarded, which succeeds if the leader is running.
     pub(crate) fn led_elsewhere(
         &self,
         id: Option<i32>,
@@ -128,7 +130,7 @@ impl Shared {
     }
 }
 
-/// A running fake. Stops when dropped.
+/// A running fake broker. Stops when dropped.
 pub(crate) struct Fake {
     pub(crate) shared: Arc<Shared>,
     pub(crate) address: SocketAddr,
@@ -138,7 +140,7 @@ pub(crate) struct Fake {
 }
 
 impl Fake {
-    /// With a topic `t` of so many partitions.
+    /// Starts a broker with a topic `t` of `partitions` partitions.
     pub(crate) async fn start(partitions: usize) -> Fake {
         let state = State {
             cluster_id: "ours".to_owned(),
@@ -171,7 +173,7 @@ impl Fake {
         fake
     }
 
-    /// One more broker of the same cluster.
+    /// Starts another broker in the same cluster.
     pub(crate) async fn join(&self) -> Fake {
         Fake::add(Arc::clone(&self.shared)).await
     }
@@ -197,7 +199,7 @@ impl Fake {
         }
     }
 
-    /// Leads these partitions of `t` from now on.
+    /// Makes this broker the leader of these partitions of `t`.
     pub(crate) fn lead(&self, partitions: impl IntoIterator<Item = usize>) {
         for partition in partitions {
             let topics = &mut self.state().topics;
@@ -227,7 +229,7 @@ impl Fake {
         self.shared.changed.notify_waiters();
     }
 
-    /// Stops; all connections break.
+    /// Stops the broker and breaks all its connections.
     pub(crate) async fn stop(&mut self) {
         self.state().stopped.insert(self.id);
         self.server.abort();
@@ -239,14 +241,14 @@ impl Fake {
             .await;
     }
 
-    /// Answers nothing more and keeps its connections open, like a stopped process or a lost node.
+    /// Stops responding but keeps the connections open, like a suspended process or a lost node.
     pub(crate) async fn freeze(&self) {
         self.freeze.notify_one();
         self.until("it is frozen", |state| state.frozen.contains(&self.id))
             .await;
     }
 
-    /// Starts again at the same address with the same records.
+    /// Restarts at the same address with the same records.
     pub(crate) async fn start_again(&mut self) {
         let bind = async || TcpListener::bind(self.address).await;
         let listener = Wait::seconds(60)
@@ -258,7 +260,7 @@ impl Fake {
         self.server = serve(Arc::clone(&self.shared), self.id, listener, freeze);
     }
 
-    /// A client with short pauses.
+    /// A client with a short backoff.
     pub(crate) fn client(&self) -> Client {
         Client::connect_lazy(self.config()).expect("the address is well-formed")
     }
@@ -288,7 +290,7 @@ impl Drop for Fake {
     }
 }
 
-/// Connections live in a task set of the server's, so that aborting it breaks them.
+/// Runs the server on its own runtime, so that aborting the returned task breaks all connections.
 fn serve(
     shared: Arc<Shared>,
     id: i32,

@@ -1,4 +1,4 @@
-//! One partition: batches in order, idempotence as the leader does it, windows.
+//! One partition: ordered batches, with the real leader's idempotence and window checks.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -8,16 +8,16 @@ use headwater_record::{Batch, LeaderEpoch, Offset};
 
 #[derive(Default)]
 pub(crate) struct FakePartition {
-    /// The broker that answers for it, counted from 0.
+    /// Zero-based index of the leader.
     pub(crate) leader: usize,
     pub(crate) batches: Vec<Batch>,
     pub(crate) log_start: u64,
     pub(crate) damaged: Option<(u64, u64)>,
-    /// Reads fail for this reason, which may pass or not.
+    /// If set, reads fail with this reason and retriable flag.
     pub(crate) unreadable: Option<(&'static str, bool)>,
     /// By producer id: epoch and the last 16 batches.
     pub(crate) producers: HashMap<i64, (i16, VecDeque<Stored>)>,
-    /// By stream: number and whether it was refused.
+    /// By stream: the current window, and whether one of its batches was rejected.
     pub(crate) windows: HashMap<u64, (u32, bool)>,
 }
 
@@ -56,7 +56,8 @@ impl FakePartition {
             .collect()
     }
 
-    /// Checks order and sequence, and stores. The flag says that it was there already.
+    /// Checks order and sequence, then stores the batch. Returns its base offset and whether it is
+    /// a duplicate.
     pub(crate) fn append(
         &mut self,
         stream: u64,

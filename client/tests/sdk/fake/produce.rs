@@ -131,7 +131,7 @@ impl ProducerService for Producer {
 
 struct Served {
     shared: Arc<Shared>,
-    /// Whose stream it is.
+    /// The broker's id, if forwarding is disabled.
     id: Option<i32>,
     stream: u64,
     sender: mpsc::UnboundedSender<Answer>,
@@ -162,7 +162,7 @@ impl Served {
         }
     }
 
-    /// False to end the stream.
+    /// Returns false to end the stream.
     fn take(&mut self, request: v1::ProduceStreamRequest) -> bool {
         match request.message.expect("set") {
             In::Open(_) => {

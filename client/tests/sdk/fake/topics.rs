@@ -1,4 +1,4 @@
-//! TopicService and ClusterService, as far as clients need them.
+//! The parts of TopicService and ClusterService that clients need.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ fn lookup(log: &FakePartition, position: v1::Position) -> u64 {
     }
 }
 
-/// The rest of the two services, which no test calls; spelled as the trait's macro does.
+/// Stubs the RPCs that no test calls, in the form that `async_trait` expands to.
 macro_rules! unimplemented_calls {
     ($($name:ident: $request:ident => $response:ident),* $(,)?) => {
         $(fn $name<'a, 'b>(

@@ -1,4 +1,4 @@
-//! What a connection costs on which nothing happens after a greeting.
+//! The memory cost of connections that are idle after the handshake.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -15,15 +15,15 @@ use crate::process::usage;
 use crate::rounds::{Outcome, Rounds};
 use crate::systems::{Class, Headwater, Kafka, Nats, System, Who};
 
-/// The preface of HTTP/2 and an empty SETTINGS frame.
+/// The HTTP/2 preface and an empty SETTINGS frame.
 const HTTP2: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
-/// A request for ApiVersions, version 0, without a client id.
+/// An ApiVersions v0 request without a client id.
 const KAFKA: &[u8] = &[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
 const NATS: &[u8] = b"CONNECT {\"verbose\":false}\r\nPING\r\n";
 
 const REST: Duration = Duration::from_secs(2);
 
-/// On servers of their own.
+/// Measures each system on a dedicated server.
 pub(crate) fn connections(bench: &mut Bench, rounds: &mut Rounds) {
     let count = bench.count(5_000);
     let subject = |who: Who| who.subject(Class::Unsynced);
@@ -63,10 +63,10 @@ fn held(system: &dyn System, port: u16, hello: &[u8], count: u64) -> Outcome {
         (Figure::ResidentMib, after.resident_mib),
         (Figure::BytesPerConnection, bytes_each),
     ]);
-    Ok((sample, "each was greeted back"))
+    Ok((sample, "each handshake got a response"))
 }
 
-/// Says hello and waits for an answer.
+/// Connects, sends the handshake and waits for a response.
 fn greet(port: u16, hello: &[u8]) -> Result<TcpStream> {
     let mut connection = TcpStream::connect(("127.0.0.1", port))?;
     connection.set_read_timeout(Some(Duration::from_secs(10)))?;

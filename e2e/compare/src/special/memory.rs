@@ -1,4 +1,4 @@
-//! What a server holds before it has done anything, and after gigabytes went through it.
+//! A server's memory use when idle and after gigabytes of traffic.
 
 use crate::bench::Bench;
 use crate::figures::{Figure, Sample};
@@ -7,7 +7,7 @@ use crate::rounds::Rounds;
 use crate::systems::{Class, EVERYBODY};
 use crate::work::{BULK, Work};
 
-/// The servers of this run, after one more bulk load and its reading.
+/// Measures the shared servers after one more bulk produce and consume.
 pub(crate) fn memory(bench: &mut Bench, rounds: &mut Rounds) {
     let class = Class::Unsynced;
     for who in EVERYBODY {

@@ -1,4 +1,4 @@
-//! Scenarios that are more than one load on a running server.
+//! Scenarios that need more than a single load on a running server.
 
 mod connections;
 mod memory;
@@ -15,5 +15,5 @@ pub(crate) use partitions::partitions;
 pub(crate) use restart::restart;
 pub(crate) use tier::{isolation, requests, tier, tier_s3};
 
-/// Measures all its subjects once.
+/// A function that measures all subjects of a scenario once.
 pub(crate) type Special = fn(&mut Bench, &mut Rounds);

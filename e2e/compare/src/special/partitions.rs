@@ -1,4 +1,4 @@
-//! What partitions that nobody uses cost, on servers of their own.
+//! The cost of idle partitions, on dedicated servers.
 
 use std::thread::sleep;
 use std::time::Duration;
@@ -11,10 +11,11 @@ use crate::process::{descriptors, usage};
 use crate::rounds::{Outcome, Rounds};
 use crate::systems::{Class, Headwater, Kafka, Nats, System};
 
-/// Time for a server to come to rest before its memory counts.
+/// Time for a server to become idle before its memory is measured.
 const REST: Duration = Duration::from_secs(2);
 
-/// Ours, as many as it promises; the peers fewer, which take more time to make them.
+/// Headwater gets its advertised partition count. The other systems get fewer, because they create
+/// them slowly.
 pub(crate) fn partitions(bench: &mut Bench, rounds: &mut Rounds) {
     let (many, fewer) = (bench.count(10_000), bench.count(1_000));
     rounds.measure(&format!("Headwater, {many} partitions"), || {

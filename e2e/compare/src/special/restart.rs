@@ -1,4 +1,4 @@
-//! How long a server that holds a log is away, after a stop and after a kill.
+//! Restart time of a server with a log, after a graceful stop and after a kill.
 
 use crate::bench::Bench;
 use crate::figures::{Figure, Sample};
@@ -6,7 +6,8 @@ use crate::rounds::{Outcome, Rounds};
 use crate::systems::{Class, EVERYBODY, System, Who};
 use crate::work::{BULK, Work};
 
-/// Each on a server of its own with a GiB. NATS only unsynced: a synced GiB takes it half an hour.
+/// Measures each system on a dedicated server with 1 GiB. NATS runs only unsynced, because a synced
+/// GiB takes it half an hour.
 pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
     for class in [Class::Unsynced, Class::Fsynced] {
         for who in EVERYBODY {
@@ -19,7 +20,8 @@ pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
     }
 }
 
-/// Kafka has files of its own that begin with `log-`, as folders of partitions would.
+/// Not `log`, because Kafka's own files that start with `log-` would look like partition
+/// directories.
 const TOPIC: &str = "kept";
 
 fn away(bench: &Bench, system: &mut dyn System, class: Class) -> Outcome {
@@ -28,7 +30,7 @@ fn away(bench: &Bench, system: &mut dyn System, class: Class) -> Outcome {
     };
     system.create(TOPIC, 1, class)?;
     system.bulk(TOPIC, &bulk)?;
-    // The kill first: a stop would leave nothing to recover.
+    // Kill first, because a graceful stop would leave nothing to recover.
     let after_kill = system.restart(TOPIC, true)?;
     let after_stop = system.restart(TOPIC, false)?;
     let verified = system.verify_and_delete(TOPIC, bulk.records)?;

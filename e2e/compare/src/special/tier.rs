@@ -1,5 +1,5 @@
-//! What the tier gives beside opendal alone, and what a cold reader does to producers. Ours only: Kafka ships no store
-//! for its tier, and NATS has none.
+//! Tier throughput compared with plain opendal, and the effect of a cold reader on producers.
+//! Headwater only: Kafka ships no store for its tier, and NATS has none.
 
 use std::fs;
 use std::path::Path;
@@ -23,14 +23,14 @@ const BYTES: u64 = 1 << 30;
 const SEGMENT_BYTES: u64 = 16 << 20;
 const RECORD_BYTES: u64 = 1 << 10;
 
-/// The topic that goes to the tier, and one that stays on the disk.
+/// The tiered topic, and one that stays on local disk.
 const COLD: &str = "cold";
 const HOT: &str = "hot";
 
-/// How long an upload of all may take at most.
+/// Maximum time to upload all segments.
 const PATIENCE: Duration = Duration::from_secs(600);
 
-/// What a server counts that changes something: a store asks the most for these.
+/// The S3 operations that write, which object stores charge the most for.
 const S3_WRITES: [&str; 4] = [
     "s3_PutObject",
     "s3_CreateMultipartUpload",
@@ -38,30 +38,30 @@ const S3_WRITES: [&str; 4] = [
     "s3_CompleteMultipartUpload",
 ];
 
-/// Uploads and cold reads, with one partition and with four, on a folder.
+/// Measures uploads and cold reads on a directory, with one and with four partitions.
 pub(crate) fn tier(bench: &mut Bench, rounds: &mut Rounds) {
     beside_floor(bench, rounds, || Ok(None));
 }
 
-/// The same on a real S3 server, which shares the load's core.
+/// Like `tier`, on a real S3 server that shares the load core.
 pub(crate) fn tier_s3(bench: &mut Bench, rounds: &mut Rounds) {
     let program = Tools::versitygw();
     beside_floor(bench, rounds, || {
         let program = program.as_ref().map_err(|error| anyhow!("{error:#}"))?;
-        // With an empty bucket.
+        // Each server starts with an empty bucket.
         let server = Versitygw::run(program);
         move_to_load_cpu(server.pid())?;
         Ok(Some(server))
     });
 }
 
-/// Ours and opendal alone, each with a store of its own.
+/// Measures Headwater and plain opendal, each with its own store.
 fn beside_floor(
     bench: &mut Bench,
     rounds: &mut Rounds,
     store: impl Fn() -> Result<Option<Versitygw>>,
 ) {
-    // Some segments at least.
+    // Use at least a few segments.
     let bytes = (BYTES / bench.divisor()).max(8 * SEGMENT_BYTES);
     for partitions in [1, 4] {
         rounds.measure(&subject(partitions), || {
@@ -90,8 +90,8 @@ fn beside_floor(
     }
 }
 
-/// Objects and manifests that are written for a GiB, by how many partitions it is spread over. Each partition fills its
-/// segments and half of one more, so that the last full one is sealed.
+/// Measures the objects and manifests written per GiB for several partition counts. Each partition
+/// fills its segments plus half of another, so that the last full one is sealed.
 pub(crate) fn requests(bench: &mut Bench, rounds: &mut Rounds) {
     for (partitions, segment_bytes) in [(1, 128 << 20), (100, 8 << 20), (10_000, 64 << 10)] {
         let partitions = (partitions / bench.divisor()).max(1);
@@ -102,7 +102,8 @@ pub(crate) fn requests(bench: &mut Bench, rounds: &mut Rounds) {
     }
 }
 
-/// Latency of producers, alone and while a reader takes everything from the disk, or from the tier, again and again.
+/// Measures produce latency alone, and while a reader repeatedly consumes everything from disk or
+/// from the tier.
 pub(crate) fn isolation(bench: &mut Bench, rounds: &mut Rounds) {
     let bytes = (BYTES / bench.divisor()).max(8 * SEGMENT_BYTES);
     let duration = format!("{}s", bench.count(8));
@@ -135,7 +136,7 @@ pub(crate) fn isolation(bench: &mut Bench, rounds: &mut Rounds) {
     }
 }
 
-/// While somebody reads a topic from the beginning, again and again.
+/// Measures produce latency while a reader repeatedly consumes `topic` from the start.
 fn produce_beside(headwater: &Headwater, duration: &str, topic: &str) -> Result<Sample> {
     let stop = AtomicBool::new(false);
     thread::scope(|threads| {
@@ -165,11 +166,12 @@ fn produce(headwater: &Headwater, duration: &str) -> Result<Sample> {
     ]))
 }
 
-/// A topic filled on a broker without a tier, then opened by one with a tier.
+/// Fills a topic on a broker without a tier, restarts it with one, and measures the upload and the
+/// cold read.
 fn tiered(partitions: u64, bytes: u64, segment_bytes: u64, server: Option<&Versitygw>) -> Outcome {
     let scratch = tempfile::tempdir()?;
     let headwater = filled(scratch.path(), partitions, bytes, segment_bytes, server)?;
-    // Uploads begin before it serves.
+    // Uploads start before the broker is ready.
     let opened = Instant::now() - headwater.broker.started_in();
     let uploaded = settle(&headwater)?;
     let mib = |bytes: u64| bytes as f64 / f64::from(1 << 20);
@@ -195,7 +197,7 @@ fn subject(partitions: u64) -> String {
     }
 }
 
-/// A broker with a tier on a directory that one without has filled.
+/// Fills a data directory using a broker without a tier, then starts a broker with a tier on it.
 fn filled(
     scratch: &Path,
     partitions: u64,
@@ -211,7 +213,8 @@ fn filled(
     let (partitions, segment) = (partitions.to_string(), segment_bytes.to_string());
     let create = ["topic", "create", COLD, "--partitions", &partitions];
     without.command(&[&create[..], &["--segment-bytes", &segment]].concat())?;
-    // Several batches to a segment: one that is larger than a segment has it for itself, and leaves it open.
+    // Use several batches per segment. A batch that is larger than a segment gets its own, which
+    // stays open.
     fill(
         &without,
         COLD,
@@ -233,7 +236,8 @@ fn filled(
             fs::write(folder.join("secret_access_key"), &server.root().secret)?;
             settings.push(format!("tier.url={}", server.url("compare")));
             settings.push(format!("tier.credentials_dir={}", folder.display()));
-            // On a disk that both share copies go as soon as they may; elsewhere by retention.
+            // If the tier shares the broker's disk, local copies are deleted as early as possible.
+            // With S3, local retention decides.
             settings.push("topics.local_retention_time=0s".to_owned());
         }
     }
@@ -252,7 +256,8 @@ fn fill(headwater: &Headwater, topic: &str, bytes: u64, batch_bytes: u64) -> Res
     Ok(())
 }
 
-/// Waits until all sealed segments are in the tier, and only there; says how many bytes that is.
+/// Waits until all sealed segments are uploaded and their local copies deleted. Returns the tiered
+/// bytes.
 fn settle(headwater: &Headwater) -> Result<u64> {
     let deadline = Instant::now() + PATIENCE;
     loop {
@@ -263,7 +268,7 @@ fn settle(headwater: &Headwater) -> Result<u64> {
             .context("no partitions in the status")?;
         let sum =
             |name: &str| -> u64 { partitions.iter().filter_map(|one| one[name].as_u64()).sum() };
-        // Whatever has not filled a segment has nothing in the tier.
+        // A partition that has not filled a segment has nothing in the tier.
         let gone = partitions.iter().all(|one| {
             let tier_end = one.get("tier_end_offset");
             tier_end.is_none_or(|end| *end == one["local_start_offset"])
@@ -272,12 +277,12 @@ fn settle(headwater: &Headwater) -> Result<u64> {
             return Ok(sum("tiered_bytes"));
         }
         ensure!(Instant::now() < deadline, "not settled: {}", status["tier"]);
-        // The answer is long where there are many partitions, and asking must not be what is measured.
+        // The response is large with many partitions, and polling must not distort the measurement.
         thread::sleep(Duration::from_millis(50).max(4 * asked.elapsed()));
     }
 }
 
-/// Reads a topic from the beginning, batches as stored; says at how many MiB/s.
+/// Reads a topic's raw batches from the start and returns the rate in MiB/s.
 fn read_all(headwater: &Headwater, topic: &str) -> Result<f64> {
     let consume = ["perf", "consume", "--topic", topic, "--raw"];
     let report = headwater.command(&consume)?;
@@ -286,7 +291,8 @@ fn read_all(headwater: &Headwater, topic: &str) -> Result<f64> {
         .context("no rate in the report")
 }
 
-/// On the core of the servers, as the broker that it stands beside; its reader on the load's, as our consumer.
+/// Runs the opendal floor on the server core, like the broker. Its reader runs on the load core,
+/// like the consumer.
 fn alone(floors: &Path, at_once: u64, bytes: u64, server: Option<&Versitygw>) -> Result<Value> {
     let mut floor = on_server_cpu(floors);
     floor
@@ -303,7 +309,7 @@ fn alone(floors: &Path, at_once: u64, bytes: u64, server: Option<&Versitygw>) ->
     Ok(serde_json::from_str(&output(&mut floor)?)?)
 }
 
-/// Requests that changed something, by the server's log.
+/// Counts the write requests in the server's log.
 fn s3_writes(server: &Versitygw) -> f64 {
     let requests = server.requests();
     let writes = requests
@@ -312,7 +318,7 @@ fn s3_writes(server: &Versitygw) -> f64 {
     writes.count() as f64
 }
 
-/// Objects and manifests that were written.
+/// Counts the objects and manifests that the broker wrote.
 fn writes(headwater: &Headwater) -> f64 {
     let page = headwater.broker.http_get("/metrics").unwrap_or_default();
     let made = |operation: &str| -> f64 {

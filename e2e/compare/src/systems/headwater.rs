@@ -14,15 +14,15 @@ use tempfile::TempDir;
 use super::{Bulk, Class, Paced, Records, System, Told};
 use crate::process::{LOAD_PATIENCE, SERVER_CPU, on_load_cpu, output};
 
-/// A broker that runs, maybe with others of its cluster.
+/// A running broker, optionally with the rest of its cluster.
 pub(crate) struct Headwater {
     pub(crate) broker: Broker,
-    /// Those of its cluster beside it, and the folder with their secret.
+    /// The other brokers of the cluster, and the directory with their secret.
     others: Option<(Vec<Broker>, TempDir)>,
 }
 
 impl Headwater {
-    /// Starts a broker on the servers' core.
+    /// Starts a broker on the server core.
     pub(crate) fn start(options: BrokerOptions) -> Headwater {
         let cpus = Some(SERVER_CPU.to_owned());
         Headwater {
@@ -31,7 +31,7 @@ impl Headwater {
         }
     }
 
-    /// Starts a cluster of so many brokers on the servers' core.
+    /// Starts a cluster on the server core.
     pub(crate) fn start_cluster(brokers: usize) -> Headwater {
         let options = BrokerOptions {
             cpus: Some(SERVER_CPU.to_owned()),
@@ -50,7 +50,7 @@ impl Headwater {
         Ok(port.parse()?)
     }
 
-    /// Runs `headwater` on the load's core.
+    /// Runs `headwater` on the load core.
     pub(crate) fn command(&self, arguments: &[&str]) -> Result<Value> {
         let mut command = on_load_cpu(Program::Cli.path());
         command
@@ -67,7 +67,7 @@ impl Headwater {
         report(&self.command(&words)?)
     }
 
-    /// Reads all records of a topic: the SDK checks the CRC of each batch.
+    /// Reads all records of a topic, then deletes it. The SDK verifies each batch's CRC.
     fn read_back_and_delete(&self, topic: &str, records: Records) -> Result<()> {
         within_patience(async {
             let client = self.broker.client().await;
@@ -89,7 +89,7 @@ impl Headwater {
             }
             ensure!(
                 count == records.count,
-                "{count} of {} records are there",
+                "found {count} of {} records",
                 records.count
             );
             client.admin().delete_topic(topic, None).await?;
@@ -178,12 +178,12 @@ impl System for Headwater {
     }
 }
 
-/// What is asked of a broker by the SDK has a limit, as programs have.
+/// Runs an SDK call with the same timeout as external programs.
 fn within_patience(work: impl Future<Output = Result<()>>) -> Result<()> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build()?.block_on(async {
         let work = tokio::time::timeout(LOAD_PATIENCE, work).await;
-        work.context("the broker has not answered in time")?
+        work.context("the broker did not respond in time")?
     })
 }
 
@@ -203,16 +203,16 @@ fn counted(records: Records) -> Vec<String> {
     ])
 }
 
-/// What `headwater perf` says.
+/// Parses the report of `headwater perf`.
 fn report(report: &Value) -> Result<Told> {
     let latency = |name: &str| report["latency_us"][name].as_f64();
     Ok(Told {
         records: report["records"]
             .as_u64()
-            .context("a report says how many")?,
+            .context("the report has no record count")?,
         seconds: report["elapsed_s"]
             .as_f64()
-            .context("a report says how long")?,
+            .context("the report has no elapsed time")?,
         p50_us: latency("p50"),
         p99_us: latency("p99"),
         p999_us: latency("p999"),

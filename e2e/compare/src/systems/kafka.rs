@@ -1,4 +1,5 @@
-//! Apache Kafka, driven by its own ProducerPerformance and ConsumerPerformance, and by `Load` where those cannot.
+//! Apache Kafka, driven by its ProducerPerformance and ConsumerPerformance tools, and by the custom
+//! `Load` program where those do not suffice.
 
 use std::fs;
 use std::path::PathBuf;
@@ -16,7 +17,7 @@ use crate::process::{
 };
 use crate::tools::Tools;
 
-/// As Kafka's own start script sets them.
+/// The JVM options of Kafka's start script.
 const JVM: &[&str] = &[
     "-Xmx1G",
     "-Xms1G",
@@ -29,13 +30,13 @@ const JVM: &[&str] = &[
     "-Djava.awt.headless=true",
 ];
 
-/// Any id does; each data directory is a cluster of its own.
+/// An arbitrary id, since each data directory is a separate cluster.
 const CLUSTER_ID: &str = "aGVhZHdhdGVyLWNvbXBhcg";
 
-/// How long it may take until nothing is left of a topic.
+/// Maximum time for a deleted topic's files to be removed.
 const DELETION_PATIENCE: Duration = Duration::from_secs(120);
 
-/// A node, which is broker and controller.
+/// A combined broker and controller node.
 struct Node {
     id: usize,
     port: u16,
@@ -43,7 +44,7 @@ struct Node {
     folder: TempDir,
 }
 
-/// Nodes that make one cluster.
+/// A Kafka cluster.
 pub(crate) struct Kafka {
     nodes: Vec<Node>,
     processes: Vec<Process>,
@@ -72,7 +73,8 @@ impl Node {
         self.folder.path().join("data")
     }
 
-    /// Kafka's defaults but for what nodes of a cluster this small need: fsync is left to the operating system.
+    /// Writes the configuration and formats the storage. Uses Kafka's defaults, which leave fsync
+    /// to the operating system, except where a cluster this small needs other values.
     fn configure(&self, voters: &str, nodes: usize, class_path: &str) -> Result<()> {
         let Node {
             id,
@@ -140,7 +142,7 @@ impl Kafka {
         Ok(kafka)
     }
 
-    /// Starts all nodes, none of which serves without most of the others.
+    /// Starts all nodes together, because none serves without a majority.
     fn serve(&mut self) -> Result<()> {
         let server = |node: &Node| start(&mut node.server(&self.class_path), &node.log());
         self.processes = self.nodes.iter().map(server).collect::<Result<_>>()?;
@@ -159,7 +161,7 @@ impl Kafka {
         format!("127.0.0.1:{}", self.port())
     }
 
-    /// A program of Kafka's, on the load's core.
+    /// Runs a Kafka tool on the load core.
     fn tool(&self, class: &str, arguments: &[String]) -> Result<String> {
         self.java(on_load_cpu("java"), class, arguments)
     }
@@ -170,7 +172,8 @@ impl Kafka {
         output(&mut java)
     }
 
-    /// Topics are deleted in the background, which must not be counted to who comes next.
+    /// Waits for background deletion to finish, so that its cost is not attributed to the next
+    /// subject.
     fn wait_until_deleted(&self, topic: &str) -> Result<()> {
         let of_topic = format!("{topic}-");
         let is_left = || -> Result<bool> {
@@ -191,23 +194,25 @@ impl Kafka {
         })?
     }
 
-    /// Says of a load that hangs how much of it the server has. Whatever was acknowledged is a part of that.
+    /// Adds to a hung load's error how many records the server has. All acknowledged records are
+    /// among them.
     fn how_far(&self, error: Error, topic: &str, records: Records) -> Error {
         let count = || told(&self.aside("count", topic, &[])?);
         match error.is::<Hung>().then(count) {
             Some(Ok(Told { records: came, .. })) => {
-                error.context(format!("hung: {came} of {} records came", records.count))
+                error.context(format!("hung: {came} of {} records arrived", records.count))
             }
             _ => error,
         }
     }
 
-    /// Our own load.
+    /// Runs the custom `Load` program.
     fn load(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
         self.tool("Load", &self.words(command, topic, arguments))
     }
 
-    /// The same for what is not measured: with both cores a JVM starts in half the time.
+    /// Like `load`, for steps that are not measured. Unpinned, because a JVM starts in half the
+    /// time on both cores.
     fn aside(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
         let words = self.words(command, topic, arguments);
         self.java(Command::new("java"), "Load", &words)
@@ -225,8 +230,8 @@ impl Kafka {
     }
 }
 
-/// Five times the client's default, within which it gives up batches where each partition's file is synced by itself. As
-/// long as a load may take in all.
+/// Equal to the load timeout, five times the client's default. With the default, batches expire
+/// when each partition's file is synced separately.
 const DELIVERY_TIMEOUT_MS: u128 = LOAD_PATIENCE.as_millis();
 
 impl System for Kafka {
@@ -299,14 +304,15 @@ impl System for Kafka {
         }
         let started = Instant::now();
         self.serve()?;
-        // It takes connections before it has read its logs.
+        // Kafka accepts connections before it has loaded its logs.
         self.load("probe", topic, &[])?;
         Ok(started.elapsed())
     }
 }
 
-/// The last line of ProducerPerformance: `300000 records sent, 26922.731760 records/sec (26.29 MB/sec), 823.94 ms avg
-/// latency, 2234.00 ms max latency, 854 ms 50th, 1054 ms 95th, 1067 ms 99th, 1080 ms 99.9th.`
+/// Parses the last line of ProducerPerformance: `300000 records sent, 26922.731760 records/sec
+/// (26.29 MB/sec), 823.94 ms avg latency, 2234.00 ms max latency, 854 ms 50th, 1054 ms 95th, 1067
+/// ms 99th, 1080 ms 99.9th.`
 fn producer_performance(printed: &str) -> Result<Told> {
     let line = printed
         .lines()
@@ -329,15 +335,15 @@ fn producer_performance(printed: &str) -> Result<Told> {
     })
 }
 
-/// ConsumerPerformance prints names and values, with commas.
+/// Parses the comma-separated header and values that ConsumerPerformance prints.
 fn consumer_performance(printed: &str) -> Result<Told> {
     let mut lines = printed.lines();
     let names = lines
         .find(|line| line.starts_with("start.time"))
-        .context("no head in what ConsumerPerformance printed")?;
+        .context("no header in the output of ConsumerPerformance")?;
     let values = lines
         .next()
-        .context("no values in what ConsumerPerformance printed")?;
+        .context("no values in the output of ConsumerPerformance")?;
     let column = |wanted: &str| -> Result<f64> {
         let (_, value) = names
             .split(", ")
@@ -348,7 +354,7 @@ fn consumer_performance(printed: &str) -> Result<Told> {
     };
     Ok(Told {
         records: column("data.consumed.in.nMsg")? as u64,
-        // Without the time that the group takes to form.
+        // Excludes the time to join the group.
         seconds: column("fetch.time.ms")? / 1e3,
         ..Told::default()
     })

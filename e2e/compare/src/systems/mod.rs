@@ -1,4 +1,4 @@
-//! The systems that are measured, behind one trait: ours, and its peers.
+//! The benchmarked systems, behind one trait.
 
 mod headwater;
 mod kafka;
@@ -16,21 +16,21 @@ pub(crate) use headwater::Headwater;
 pub(crate) use kafka::Kafka;
 pub(crate) use nats::Nats;
 
-/// What an acknowledgement promises of a system alone. Never compare across classes.
+/// The durability that an acknowledgement guarantees. Never compare results across classes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// In the page cache; the medium follows later.
+    /// In the page cache, and synced to disk later.
     Unsynced,
-    /// On the medium.
+    /// Synced to disk.
     Fsynced,
-    /// In the page caches of three brokers, or of two should the third be late.
+    /// In the page caches of three brokers, or of two if the third lags.
     Replicated,
 }
 
-/// How many make a cluster.
+/// Number of brokers in a cluster.
 const BROKERS: usize = 3;
 
-/// Whom to ask.
+/// One of the benchmarked systems.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Who {
     Headwater,
@@ -41,7 +41,7 @@ pub(crate) enum Who {
 pub(crate) const EVERYBODY: [Who; 3] = [Who::Headwater, Who::Kafka, Who::Nats];
 
 impl Class {
-    /// Who is measured in it.
+    /// Returns the systems that are measured in this class.
     pub(crate) fn systems(self) -> &'static [Who] {
         match self {
             Class::Unsynced | Class::Fsynced => &EVERYBODY,
@@ -51,7 +51,7 @@ impl Class {
 }
 
 impl Who {
-    /// As tables call it, in a class.
+    /// Returns the system's name in tables, for a class.
     pub(crate) fn subject(self, class: Class) -> &'static str {
         match (self, class) {
             (Who::Headwater, Class::Unsynced) => "Headwater, replicated",
@@ -66,7 +66,7 @@ impl Who {
         }
     }
 
-    /// A new server of this system, with nothing on it.
+    /// Starts a new, empty server of this system.
     pub(crate) fn start(self, tools: &Tools, class: Class) -> Result<Box<dyn System>> {
         Ok(match self {
             Who::Headwater => Box::new(match class {
@@ -82,7 +82,7 @@ impl Who {
     }
 }
 
-/// Records that are sent.
+/// The number and size of the records to send.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Records {
     pub(crate) count: u64,
@@ -94,7 +94,8 @@ impl Records {
         self.count * self.bytes
     }
 
-    /// What a peer's load is told so that it reads all of them back, and deletes their topic.
+    /// Returns the arguments that make another system's load generator read all records back and
+    /// delete the topic.
     fn verify_arguments(&self) -> [(&'static str, u64); 3] {
         [
             ("records", self.count),
@@ -104,7 +105,7 @@ impl Records {
     }
 }
 
-/// Records in batches, as fast as possible.
+/// A load of batched records at maximum throughput.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Bulk {
     pub(crate) records: Records,
@@ -113,20 +114,20 @@ pub(crate) struct Bulk {
     pub(crate) linger_ms: u64,
 }
 
-/// Records at a rate, and readers at the end of the log.
+/// A load at a fixed rate, with tailing readers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Paced {
     pub(crate) records: Records,
     pub(crate) per_second: u64,
-    /// Records before those that count.
+    /// Number of warm-up records, which are not measured.
     pub(crate) warm_up: u64,
     pub(crate) readers: u64,
-    /// For those that have batches.
+    /// Applies only to systems that batch.
     pub(crate) linger_ms: u64,
 }
 
 impl Paced {
-    /// What a peer's load is told of it.
+    /// Returns the arguments for another system's load generator.
     fn arguments(&self) -> Vec<(&'static str, u64)> {
         vec![
             ("records", self.records.count),
@@ -138,7 +139,7 @@ impl Paced {
     }
 }
 
-/// What a load says of itself.
+/// The results that a load generator reports.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
 pub(crate) struct Told {
     pub(crate) records: u64,
@@ -148,33 +149,33 @@ pub(crate) struct Told {
     pub(crate) p999_us: Option<f64>,
 }
 
-/// A server that runs, and the best client that there is for it.
+/// A running server and the best available client for it.
 pub(crate) trait System {
-    /// Its processes.
     fn pids(&self) -> Vec<u32>;
 
-    /// Makes a topic, or what comes nearest.
+    /// Creates a topic, or the closest equivalent.
     fn create(&mut self, topic: &str, partitions: u32, class: Class) -> Result<()>;
 
     fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<Told>;
 
-    /// Reads from the beginning, as fast as possible.
+    /// Reads from the start as fast as possible.
     fn drain(&mut self, topic: &str, records: Records) -> Result<Told>;
 
-    /// Each record is sent when the one before is acknowledged.
+    /// Sends each record after the previous one is acknowledged.
     fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<Told>;
 
-    /// Latency is from when a record is due until a reader has it.
+    /// Sends at a fixed rate. Latency is from a record's scheduled send time until a reader
+    /// receives it.
     fn paced(&mut self, topic: &str, paced: &Paced) -> Result<Told>;
 
-    /// Reads everything back, and deletes the topic. Says what was checked.
+    /// Reads everything back and deletes the topic. Returns a description of what was verified.
     fn verify_and_delete(&mut self, topic: &str, records: Records) -> Result<&'static str>;
 
-    /// Starts again on the same data, after a stop or a kill; says how long it took until it served that topic.
+    /// Restarts on the same data after a stop or a kill. Returns the time until it served `topic`.
     fn restart(&mut self, topic: &str, kill: bool) -> Result<Duration>;
 }
 
-/// The last line of a load's output is its report.
+/// Parses the report in the last line of a load generator's output.
 fn told(output: &str) -> Result<Told> {
     Ok(serde_json::from_str(
         output.trim().lines().last().unwrap_or_default(),

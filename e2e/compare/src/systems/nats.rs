@@ -1,4 +1,5 @@
-//! NATS JetStream, driven by `nats bench`, and by a load of ours where that cannot.
+//! NATS JetStream, driven by `nats bench`, and by a custom load generator where that does not
+//! suffice.
 
 use std::fs;
 use std::path::PathBuf;
@@ -12,10 +13,10 @@ use super::{Bulk, Class, Paced, Records, System, Told, told};
 use crate::process::{end, on_load_cpu, on_server_cpu, output, serve};
 use crate::tools::Tools;
 
-/// Messages that `nats bench` may have on their way.
+/// Maximum number of messages that `nats bench` has in flight.
 const IN_FLIGHT: &str = "500";
 
-/// One server. The class is the server's: it cannot be chosen for each stream.
+/// One NATS server. The durability class applies to the whole server and cannot be set per stream.
 pub(crate) struct Nats {
     process: Process,
     class: Class,
@@ -24,7 +25,7 @@ pub(crate) struct Nats {
     server: PathBuf,
     command: PathBuf,
     load: PathBuf,
-    /// Makes a stream, not a subject, for each partition.
+    /// Whether to create a stream instead of a subject for each partition.
     pub(crate) streams_for_partitions: bool,
 }
 
@@ -102,7 +103,7 @@ impl System for Nats {
         vec![self.process.pid()]
     }
 
-    /// A stream is one log; what is a partition elsewhere is a subject of it.
+    /// A stream is one log, so partitions map to its subjects.
     fn create(&mut self, topic: &str, partitions: u32, class: Class) -> Result<()> {
         ensure!(class == self.class, "this server has another class");
         let streams = if self.streams_for_partitions {
@@ -149,9 +150,9 @@ impl System for Nats {
     }
 }
 
-/// The last line of `nats bench`: `NATS JetStream asynchronous publisher stats: 35,884 msgs/sec ~ 35 MiB/sec ~ min:
-/// 4,365.12us ~ avg: 13,924.96us ~ max: 36,133.76us ~ P50: 13,426.66us ~ P90: 19,765.77us ~ P99: 29,707.41us ~ P99.9:
-/// 36,133.76us`. Readers have no latencies.
+/// Parses the last line of `nats bench`: `NATS JetStream asynchronous publisher stats: 35,884
+/// msgs/sec ~ 35 MiB/sec ~ min: 4,365.12us ~ avg: 13,924.96us ~ max: 36,133.76us ~ P50: 13,426.66us
+/// ~ P90: 19,765.77us ~ P99: 29,707.41us ~ P99.9: 36,133.76us`. Consumers report no latencies.
 fn bench_report(printed: &str, records: u64) -> Result<Told> {
     let (_, stats) = printed
         .lines()

@@ -21,7 +21,8 @@ pub(crate) struct Fleet {
 }
 
 impl Fleet {
-    /// Starts three brokers with small segments. With a tier, uploaded segments leave the brokers' disks at once.
+    /// Starts three brokers with small segments. With a tier, local copies are deleted as soon as
+    /// they are uploaded.
     pub(crate) async fn start(has_tier: bool, program: Option<PathBuf>) -> Fleet {
         let tier = has_tier.then(|| tempfile::tempdir().unwrap());
         let mut settings = vec![
@@ -87,7 +88,8 @@ impl Fleet {
         Client::connect(config).await.unwrap()
     }
 
-    /// Waits until every broker reports that all are live, all replicas are in sync, nothing moves, and `is_done` holds.
+    /// Waits until every broker reports that all brokers are live, all replicas are in sync, no
+    /// reassignment is running, and `is_done` holds.
     pub(crate) async fn settled(&self, is_done: impl Fn(&Metadata) -> bool) -> Metadata {
         let mut last = Metadata::default();
         for (id, broker) in &self.brokers {
@@ -96,7 +98,7 @@ impl Fleet {
                 .until("the cluster settles", async || {
                     let failed = |error| format!("broker {id}: {error}");
                     let metadata = admin.metadata(&[]).await.map_err(failed)?;
-                    // Includes the cluster's own topics.
+                    // Includes internal topics.
                     let moving = admin.cluster().await.map_err(failed)?.partitions_moving;
                     match moving == 0 && self.is_settled(&metadata) && is_done(&metadata) {
                         true => Ok(metadata),

@@ -1,4 +1,4 @@
-//! One admin operation, run to its end.
+//! Runs one admin operation to completion.
 
 use std::time::Instant;
 
@@ -27,7 +27,7 @@ pub(crate) enum Operation {
     Decommission(i32),
     /// A restart by SIGTERM.
     Restart(i32),
-    /// A restart by SIGTERM, with the program under test.
+    /// A restart by SIGTERM into the build under test.
     Upgrade(i32),
     Kill {
         broker: i32,
@@ -36,7 +36,7 @@ pub(crate) enum Operation {
 }
 
 impl Operation {
-    /// Runs it under load, then reads every acknowledged record back.
+    /// Runs the operation under load, then reads every acknowledged record back.
     pub(crate) async fn run_checked(self, fleet: &mut Fleet, records: &mut Records) {
         eprintln!("{self:?}");
         let (start, client) = (Instant::now(), fleet.client().await);
@@ -82,7 +82,7 @@ impl Operation {
             Operation::Join => fleet.join().await,
             Operation::Decommission(id) => {
                 admin.decommission_broker(id, false).await.unwrap();
-                // Runs until it has left.
+                // Keep the process running until the broker has left.
                 let _leaving = fleet.brokers.remove(&id);
                 fleet.settled(|_| true).await;
             }

@@ -9,7 +9,7 @@ use super::fleet::topic;
 use super::operation::Operation;
 use super::records::{IDLE, TOPICS};
 
-/// Also the number of brokers that a decommission must leave undrained.
+/// Maximum replication factor. Also the number of brokers that a decommission must leave undrained.
 const REPLICAS_MAX: usize = 3;
 const BROKERS_MAX: usize = 5;
 
@@ -33,7 +33,8 @@ pub(super) enum Goal {
     Kill,
 }
 
-/// Shuffled and drawn to its end, so that even a short run has every kind of operation.
+/// The goals are shuffled and all drawn before reshuffling, so that even a short run has every kind
+/// of operation.
 pub(super) const DECK: [Goal; 12] = [
     Goal::Away(IDLE[0]),
     Goal::Away(IDLE[1]),
@@ -72,7 +73,8 @@ impl Planner {
         self.goal = self.deck.pop();
     }
 
-    /// The next operation towards the drawn goal, which may need others first. `None` once it is reached.
+    /// Returns the next operation towards the current goal, which may be a prerequisite. Returns
+    /// `None` once the goal is reached.
     pub(super) fn next(&mut self, metadata: &Metadata) -> Option<Operation> {
         let goal = self.goal.take()?;
         let with_duty = |duty| -> Vec<i32> {
@@ -185,7 +187,7 @@ impl Planner {
     }
 }
 
-/// The broker that left takes the leader's place.
+/// Moves the partition so that the removed broker replaces the leader.
 fn back(metadata: &Metadata, name: &'static str, before: Vec<i32>) -> Operation {
     let partition = &topic(metadata, name).partitions[0];
     let left = before

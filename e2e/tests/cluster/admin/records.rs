@@ -1,4 +1,4 @@
-//! The topics of the test, and every record that was acknowledged in them.
+//! The test's topics and all records acknowledged in them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,22 +11,22 @@ use tokio::sync::oneshot;
 
 use super::fleet::{Fleet, TIMEOUT};
 
-/// Gets records during every operation.
+/// Receives records during every operation.
 pub(crate) const BUSY: &str = "default/busy";
-/// Get records only from [`Records::append`].
+/// These topics receive records only from [`Records::append`].
 pub(crate) const IDLE: [&str; 2] = ["default/idle-pair", "default/idle-triple"];
 /// Name, partitions and initial replication factor.
 pub(crate) const TOPICS: [(&str, u32, i32); 3] = [(BUSY, 2, 3), (IDLE[0], 1, 2), (IDLE[1], 1, 3)];
 /// Enough that a new replica needs several fetches.
 pub(crate) const INITIAL_RECORDS: usize = 1_000;
 const FILLING_BYTES: usize = 1_000;
-/// Between two records of the load, so that the log stays small enough to read after each step.
+/// Delay between records of the load, so that the log stays small enough to read after each step.
 const LOAD_PAUSE: Duration = Duration::from_millis(20);
 
 #[derive(Default)]
 pub(crate) struct Records {
     histories: BTreeMap<&'static str, History>,
-    /// Counts the producers, to make their values unique.
+    /// Number of producers so far, used to make their values unique.
     producers: usize,
 }
 
@@ -116,7 +116,7 @@ fn partitions(topic: &str) -> usize {
     TOPICS.iter().find(|(name, ..)| *name == topic).unwrap().1 as usize
 }
 
-/// Writes to all partitions in turn with acks=all. No record may fail.
+/// Writes round-robin to all partitions with `acks=all`. No record may fail.
 async fn produce(
     client: Client,
     topic: &'static str,

@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::several::{PARTITIONS, Several};
 
-/// How long the API server is away before the leader dies, and after that.
+/// Duration of the API server outage before the leader is killed, and again after it.
 const HALF_OUTAGE: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread")]
@@ -23,7 +23,7 @@ async fn a_leader_that_dies_while_the_api_server_is_away_stops_no_records() {
     let mut outage = ApiOutage::from_env();
     let kube = Kubernetes::start().await;
     let three = Several::start(&kube, "outage", "replicas: 3, service: {type: NodePort}").await;
-    // A forwarded port leads through the API server; this does not.
+    // A port-forward goes through the API server. A node port does not.
     let client = connect(&kube, &node_port(&kube, "outage").await).await;
     let leader = process_of(&three.leader(&client).await);
     let (pods, restarts) = (three.pod_uids().await, kube.operator_restarts().await);
@@ -58,7 +58,8 @@ async fn a_leader_that_dies_while_the_api_server_is_away_stops_no_records() {
     three.discard().await;
 }
 
-/// Sends one record after the other, to all partitions in turn. Gives the longest wait for an acknowledgement too.
+/// Produces records one at a time, round-robin over the partitions. Also returns the longest wait
+/// for an acknowledgement.
 async fn produce_for(client: &Client, topic: &str, time: Duration) -> (History, Duration) {
     let producer = client.producer(ProducerConfig::new()).unwrap();
     let (start, mut history, mut gap) = (Instant::now(), History::default(), Duration::ZERO);
@@ -70,11 +71,11 @@ async fn produce_for(client: &Client, topic: &str, time: Duration) -> (History, 
         history.acked(stored.partition, stored.offset.unwrap(), value);
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    assert!(gap < HALF_OUTAGE / 2, "produce stood still for {gap:?}");
+    assert!(gap < HALF_OUTAGE / 2, "produce stalled for {gap:?}");
     (history, gap)
 }
 
-/// The process of a pod's broker: without the API server only a signal reaches it.
+/// The process of a pod's broker. Without the API server, only a signal can kill it.
 fn process_of(pod: &str) -> Pid {
     let mut processes = std::fs::read_dir("/proc").unwrap().flatten();
     let broker = processes.find_map(|process| {
@@ -92,8 +93,8 @@ fn process_of(pod: &str) -> Pid {
     broker.expect("the pod runs on this machine")
 }
 
-/// DNS and the nodes' proxies ask for the API server ever more rarely while it is away, and learn of a new Service up to
-/// a minute and a half after its return. The tests that follow rely on theirs.
+/// DNS and the nodes' proxies back off while the API server is down, and may learn of a new Service
+/// up to 90 seconds after it returns. Later tests depend on their Services.
 async fn pods_find_new_services(kube: &Kubernetes) {
     let service = "{apiVersion: v1, kind: Service, metadata: {name: after-outage}, spec: \
                    {selector: {app.kubernetes.io/instance: outage}, ports: [{port: 7650}]}}";
@@ -110,7 +111,7 @@ async fn pods_find_new_services(kube: &Kubernetes) {
     kube.delete::<Service>(NAMESPACE, "after-outage").await;
 }
 
-/// Where a node leads to the Service of a Cluster.
+/// Returns the node address and port of a Cluster's Service.
 async fn node_port(kube: &Kubernetes, cluster: &str) -> String {
     let service: Service = kube.get(NAMESPACE, cluster).await;
     let ports = service.spec.unwrap().ports.unwrap();
@@ -124,7 +125,7 @@ async fn node_port(kube: &Kubernetes, cluster: &str) -> String {
     format!("{}:{}", address.unwrap().address, port.node_port.unwrap())
 }
 
-/// A node takes a moment to know where a Service leads.
+/// Retries, because a node takes a moment to route a new Service.
 async fn connect(kube: &Kubernetes, endpoint: &str) -> Client {
     let connect = async || Client::connect(ClientConfig::new(endpoint)).await.ok();
     kube.eventually("the node leads to the broker", connect)

@@ -70,7 +70,7 @@ async fn a_tiered_topic_follows_its_cluster_from_one_broker_to_five_and_back() {
     );
     growth.scale(&client, 3).await;
 
-    // The one broker that remains has all records from its peers and the tier.
+    // The one remaining broker has recovered all records from its peers and the tier.
     growth.lose_volume(0).await;
     growth
         .change_topic(json!({"replicationFactor": 1, "minInSyncReplicas": null}))

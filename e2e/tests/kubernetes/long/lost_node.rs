@@ -1,4 +1,4 @@
-//! A node is deleted. Its local volume is given up, and a zonal one is kept.
+//! A node is deleted. Its local volume is abandoned, but a zonal one is kept.
 
 use headwater_crds::{BrokerStatus, Cluster, Reason};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, kubectl};
@@ -39,7 +39,7 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
     let three = Several::start(&kube, "zonal", "replicas: 3").await;
     let (stranded, event) = strand(&three, "topology.kubernetes.io/zone", "empty").await;
     assert_eq!(event, "Warning VolumeKept");
-    // A reconciliation after the broker was fenced would have given the volume up.
+    // Any reconciliation after the broker is fenced would have abandoned the volume.
     let is_fenced = |cluster: &Cluster| {
         let mut findings = cluster.status.iter().flat_map(|status| &status.findings);
         findings.any(|finding| finding.reason == "BROKER_FENCED")
@@ -55,8 +55,9 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
     three.discard().await;
 }
 
-/// The test keeps its only node. It binds a volume to a label that no node has, and records that the pod ran on the node
-/// `gone`. Returns the broker, and the type and reason of the operator's event.
+/// Simulates a lost node, because the test must keep its only one. Binds a volume to a label that
+/// no node has, and records that the pod ran on the node `gone`. Returns the broker, and the type
+/// and reason of the operator's event.
 async fn strand(three: &Several<'_>, key: &str, value: &str) -> (BrokerStatus, String) {
     let Several { kube, name } = three;
     let lost = three.brokers().await.swap_remove(1);
@@ -86,7 +87,7 @@ async fn strand(three: &Several<'_>, key: &str, value: &str) -> (BrokerStatus, S
     );
     let of_cluster = format!("--field-selector=involvedObject.name={name}");
     let output = r#"-o=jsonpath={range .items[*]}{.type} {.reason}{"\n"}{end}"#;
-    // The operator may write an older status over it.
+    // Patch repeatedly, because the operator may overwrite it with an older status.
     let event = kube.eventually("the operator decides about the volume", async || {
         kubectl(&patch.split(' ').collect::<Vec<_>>());
         let events = kubectl(&["get", "events", "-n", NAMESPACE, &of_cluster, output]).text();

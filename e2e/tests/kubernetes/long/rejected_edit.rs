@@ -1,4 +1,4 @@
-//! A rejected edit leaves the last valid spec in force, also for the next operator.
+//! A rejected edit leaves the last valid spec in effect, even across an operator restart.
 
 use headwater_crds::{Cluster, Reason};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, uid};
@@ -21,7 +21,7 @@ async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
     let untouched = uid(&kube.get::<Pod>(NAMESPACE, "rejected-0").await);
 
     let memory = json!({"resources": {"limits": {"memory": "128Mi"}}});
-    // Only the API server knows the syntax of a label.
+    // Only the API server validates label syntax.
     let label = json!({"resources": null, "pod": {"labels": {"not a key": "x"}}});
     let tier = json!({"backend": "s3", "bucket": "records", "endpoint": "http://127.0.0.1:9", "credentialsSecret": {"name": "absent"}});
     for (mut edit, reason) in [
@@ -32,7 +32,7 @@ async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
             Reason::TierCredentialsMissing,
         ),
     ] {
-        // Valid by themselves.
+        // These changes would be valid on their own.
         edit["replicas"] = json!(4);
         edit["config"] = json!({"limits.connections_max": 500});
         three.ask(edit).await;

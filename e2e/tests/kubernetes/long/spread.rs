@@ -1,4 +1,5 @@
-//! The real scheduler places brokers on Nodes without a kubelet. A taint keeps other pods off them.
+//! The real scheduler places brokers on fake Nodes that have no kubelet. A taint keeps other pods
+//! off them.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,7 @@ use serde_json::json;
 
 const POOL: &str = "example.com/pool";
 
-/// Deletes the Nodes of a pool and the pods on them, also after a failure.
+/// On drop, deletes a pool's Nodes and their pods, even after a failure.
 struct Pool(&'static str);
 
 impl Drop for Pool {
@@ -21,7 +22,8 @@ impl Drop for Pool {
     }
 }
 
-/// The number of nodes that three brokers use, and the reasons of the findings. Each node is given by zone and memory.
+/// Schedules three brokers on nodes given by zone and memory. Returns the number of nodes used and
+/// the reasons of the findings.
 async fn place(
     kube: &Kubernetes,
     name: &'static str,

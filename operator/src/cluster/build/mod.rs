@@ -1,4 +1,4 @@
-//! From a valid Cluster to its children. Pure: what goes in is all that decides what comes out.
+//! Pure functions that build the child resources of a valid Cluster.
 
 mod network;
 mod pod;
@@ -30,20 +30,19 @@ pub(super) const MANAGED_SELECTOR: &str = "app.kubernetes.io/managed-by=headwate
 pub(super) const ZONE_LABEL: &str = "topology.kubernetes.io/zone";
 /// Label with the host name of a node, which may differ from the name of the Node.
 pub(super) const HOSTNAME_LABEL: &str = "kubernetes.io/hostname";
-/// Who manages the children.
+/// Value of the `app.kubernetes.io/managed-by` label.
 const MANAGED_BY: &str = "headwater-operator";
-/// Name of the volume, and first part of the claim's name.
+/// Name of the volume, and prefix of the claim's name.
 const VOLUME: &str = "data";
-/// File in the ConfigMap.
+/// Key of the configuration file in the ConfigMap.
 const CONFIGURATION_FILE: &str = "broker.yaml";
 
-/// Port of clients.
+/// Port for gRPC clients.
 const CLIENT_PORT: i32 = 7650;
-/// Port of Kafka clients.
 const KAFKA_PORT: i32 = 9092;
-/// Port of the operator and of peers.
+/// Port for the operator and other brokers.
 const INTERNAL_PORT: i32 = super::dereference::INTERNAL_PORT as i32;
-/// Port of metrics and health.
+/// Port for metrics and health checks.
 const HTTP_PORT: i32 = 7680;
 
 /// Names of all pods that a cluster can have, by ordinal.
@@ -51,19 +50,19 @@ pub(super) fn pod_names(cluster: &str) -> impl Iterator<Item = String> {
     (0..BROKERS_MAX).map(move |ordinal| format!("{cluster}-{ordinal}"))
 }
 
-/// Name of the claim that the StatefulSet's controller makes for a pod.
+/// Returns the name of the claim that the StatefulSet controller creates for a pod.
 pub(super) fn claim_name(pod: &str) -> String {
     format!("{VOLUME}-{pod}")
 }
 
-/// Where other brokers reach a pod, whatever its IP address is.
+/// Returns the stable DNS address at which other brokers reach a pod.
 pub(super) fn internal_address(cluster: &Cluster, pod: &str) -> String {
     let service = network::headless_name(&cluster.name_any());
     let namespace = cluster.namespace().unwrap_or_default();
     format!("{pod}.{service}.{namespace}.svc:{INTERNAL_PORT}")
 }
 
-/// Selects the pods and claims of a cluster.
+/// Returns the label selector for a cluster's pods and claims.
 pub(super) fn selector(cluster: &str) -> String {
     let labels = selector_labels(cluster);
     let pairs: Vec<String> = labels
@@ -82,8 +81,8 @@ fn selector_labels(cluster: &str) -> BTreeMap<String, String> {
     ])
 }
 
-/// Labels of every child. No version among them: a change of it would touch every child, and the
-/// pod template's would restart the broker.
+/// Returns the labels of every child. They omit the version, because changing it would update every
+/// child and, through the pod template, restart the brokers.
 fn labels(cluster: &str) -> BTreeMap<String, String> {
     let mut labels = selector_labels(cluster);
     labels.insert(
@@ -97,7 +96,7 @@ fn labels(cluster: &str) -> BTreeMap<String, String> {
     labels
 }
 
-/// Names and labels of a child that goes with the Cluster.
+/// Returns the metadata of a child that is owned by, and deleted with, the Cluster.
 fn metadata(cluster: &Cluster, name: &str) -> ObjectMeta {
     ObjectMeta {
         name: Some(name.to_owned()),
@@ -115,13 +114,13 @@ fn label_selector(cluster: &str) -> LabelSelector {
     }
 }
 
-/// A map, if there is anything in it: what is empty is left out, so that nobody sees it as drift.
+/// Returns `None` for an empty map, so that it is omitted and not mistaken for drift.
 fn unless_empty<K, V>(map: BTreeMap<K, V>) -> Option<BTreeMap<K, V>> {
     (!map.is_empty()).then_some(map)
 }
 
-/// Every child but the StatefulSet and the disruption budget, which need more than the resource, in
-/// the order in which they are applied.
+/// Builds the children in apply order, except for the StatefulSet and the disruption budget, which
+/// depend on observed state.
 pub(super) fn around_the_pod(
     cluster: &Cluster,
     valid: &ValidCluster,
@@ -135,7 +134,8 @@ pub(super) fn around_the_pod(
     ])
 }
 
-/// The brokers' account. They ask the API server nothing, so it has no rights and no token.
+/// Builds the brokers' ServiceAccount. Brokers never call the API server, so it has no permissions
+/// and no token.
 fn service_account(cluster: &Cluster, valid: &ValidCluster) -> ServiceAccount {
     let pod = cluster.spec.pod.clone().unwrap_or_default();
     ServiceAccount {
@@ -157,7 +157,8 @@ fn config_map(cluster: &Cluster, valid: &ValidCluster) -> ConfigMap {
     }
 }
 
-/// Allows evictions until so many pods are unavailable. A pod that is not ready may always be evicted.
+/// Builds a budget that allows evictions until `unavailable` pods are unavailable. A pod that is
+/// not ready may always be evicted.
 pub(super) fn disruption_budget(cluster: &Cluster, unavailable: i32) -> PodDisruptionBudget {
     let name = cluster.name_any();
     PodDisruptionBudget {
@@ -172,7 +173,7 @@ pub(super) fn disruption_budget(cluster: &Cluster, unavailable: i32) -> PodDisru
     }
 }
 
-/// The Secret of a cluster, without an owner: it outlives the resource, as the claims do.
+/// Builds a cluster's Secret. It has no owner, so it outlives the Cluster as the claims do.
 pub(super) fn internal_secret(cluster: &str, namespace: &str, secret: &str) -> Secret {
     let value = ByteString(secret.as_bytes().to_vec());
     Secret {
@@ -188,7 +189,7 @@ pub(super) fn internal_secret(cluster: &str, namespace: &str, secret: &str) -> S
     }
 }
 
-/// The digest of the configuration that a StatefulSet's pods are made with.
+/// Returns the configuration digest in a StatefulSet's pod template.
 pub(super) fn configuration_of(set: &StatefulSet) -> Option<&String> {
     let metadata = set.spec.as_ref()?.template.metadata.as_ref()?;
     metadata
@@ -197,7 +198,7 @@ pub(super) fn configuration_of(set: &StatefulSet) -> Option<&String> {
         .get(pod::CONFIGURATION_ANNOTATION)
 }
 
-/// The memory limit that a StatefulSet's pods are made with.
+/// Returns the memory limit in a StatefulSet's pod template.
 pub(super) fn memory_of(set: &StatefulSet) -> Option<&str> {
     let pod = set.spec.as_ref()?.template.spec.as_ref()?;
     let resources = pod.containers.first()?.resources.as_ref()?;
@@ -205,13 +206,13 @@ pub(super) fn memory_of(set: &StatefulSet) -> Option<&str> {
     Some(&memory.0)
 }
 
-/// The image that a StatefulSet's pods are made with.
+/// Returns the image in a StatefulSet's pod template.
 pub(super) fn image_of(set: &StatefulSet) -> Option<String> {
     let pod = set.spec.as_ref()?.template.spec.as_ref()?;
     pod.containers.first()?.image.clone()
 }
 
-/// Whether an object carries every label of a cluster's children.
+/// Returns whether an object has all the labels of the cluster's children.
 pub(super) fn is_of_cluster(object: &impl kube::ResourceExt, cluster: &str) -> bool {
     let has = |(key, value): (&String, &String)| object.labels().get(key) == Some(value);
     labels(cluster).iter().all(has)

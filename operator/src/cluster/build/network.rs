@@ -1,4 +1,4 @@
-//! Services, and who may reach which port.
+//! Builds the Services and the NetworkPolicy.
 
 use std::collections::BTreeMap;
 
@@ -18,19 +18,20 @@ fn port(name: &str, number: i32) -> ServicePort {
     ServicePort {
         name: Some(name.to_owned()),
         port: number,
-        // Pods that were there before this port do not know its name, and a new one would restart them.
+        // Pods that predate the Kafka port do not declare its name, and adding it would restart
+        // them.
         target_port: Some(match number {
             KAFKA_PORT => IntOrString::Int(number),
             _ => IntOrString::String(name.to_owned()),
         }),
         protocol: Some("TCP".to_owned()),
-        // Meshes and gateways read it: HTTP/2 without TLS.
+        // Tells service meshes and gateways that this is HTTP/2 without TLS.
         app_protocol: (name == "grpc").then(|| "kubernetes.io/h2c".to_owned()),
         ..ServicePort::default()
     }
 }
 
-/// Where clients connect.
+/// Builds the Service that clients connect to.
 pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service {
     let asked = cluster.spec.service.clone().unwrap_or_default();
     let kind = match asked.service_type.unwrap_or_default() {
@@ -57,7 +58,8 @@ pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service
     }
 }
 
-/// Gives every broker a name of its own, ready or not: brokers find each other before they serve.
+/// Builds the headless Service. It gives every broker a DNS name even before it is ready, because
+/// brokers must find each other before they serve.
 pub(super) fn headless_service(cluster: &Cluster, valid: &ValidCluster) -> Service {
     Service {
         metadata: super::metadata(cluster, &headless_name(&valid.name)),
@@ -76,13 +78,12 @@ pub(super) fn headless_service(cluster: &Cluster, valid: &ValidCluster) -> Servi
     }
 }
 
-/// Name of the headless Service.
 pub(super) fn headless_name(cluster: &str) -> String {
     format!("{cluster}-brokers")
 }
 
-/// Clients come from where the resource says, whoever scrapes from anywhere; the internal port is for the operator and for
-/// brokers of the same cluster.
+/// Builds the NetworkPolicy. The client ports are open to `clientsFrom`, the metrics port to all
+/// sources, and the internal port to the operator and the cluster's own brokers.
 pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
     let to = |number: i32| NetworkPolicyPort {
         port: Some(IntOrString::Int(number)),
@@ -113,7 +114,7 @@ pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
     let clients = service.map(|service| service.clients_from.clone());
     let mut clients = clients.unwrap_or_default();
     if !clients.is_empty() {
-        // It asks there for the tier.
+        // The operator queries the tier status on the client port.
         clients.push(operator.clone());
     }
     NetworkPolicy {

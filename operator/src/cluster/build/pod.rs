@@ -1,4 +1,4 @@
-//! The broker's pod.
+//! Builds the pod template for brokers.
 
 use std::collections::BTreeMap;
 
@@ -18,16 +18,16 @@ use super::network::headless_name;
 use super::{CLIENT_PORT, CONFIGURATION_FILE, HTTP_PORT, INTERNAL_PORT, VOLUME, spread};
 use crate::cluster::validate::{SECRET_DIR, TIER_CREDENTIALS_DIR, VOLUME_DIR, ValidCluster};
 
-/// Where the configuration is mounted.
+/// Mount path of the configuration.
 const CONFIGURATION_DIR: &str = "/etc/headwater/config";
 /// Name of the volume with the tier's credentials.
 const TIER_CREDENTIALS: &str = "tier-credentials";
-/// The image's user.
+/// UID and GID of the image's user.
 const USER: i64 = 65532;
-/// Annotation by which a changed configuration is a changed template.
+/// Annotation with the configuration's digest, so that a configuration change also changes the pod
+/// template.
 pub(super) const CONFIGURATION_ANNOTATION: &str = "headwater.dev/configuration";
 
-/// The template of the broker's pod.
 pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSpec {
     let asked = cluster.spec.pod.clone().unwrap_or_default();
     let mut labels = asked.labels.clone();
@@ -54,7 +54,8 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
         spec: Some(PodSpec {
             service_account_name: Some(valid.name.clone()),
             automount_service_account_token: Some(false),
-            // Variables of Services called headwater-… would be read as settings.
+            // Environment variables for Services named `headwater-…` would be read as broker
+            // settings.
             enable_service_links: Some(false),
             security_context: Some(pod_security()),
             termination_grace_period_seconds: Some(valid.grace_seconds),
@@ -113,8 +114,8 @@ fn broker(valid: &ValidCluster, image: &ImageSpec) -> Container {
             port("internal", INTERNAL_PORT),
             port("http", HTTP_PORT),
         ]),
-        // Both on the HTTP listener, which is there before the log is open and does not depend on
-        // the data port: a long recovery or a busy broker is not a dead one.
+        // Both probes use the HTTP listener, which is up before the log is open and is independent
+        // of the data port. A long recovery or a busy broker thus does not fail the liveness probe.
         liveness_probe: Some(probe("/livez", 10, 6)),
         readiness_probe: Some(probe("/readyz", 1, 2)),
         resources: Some(ResourceRequirements {
@@ -132,7 +133,8 @@ fn broker(valid: &ValidCluster, image: &ImageSpec) -> Container {
             ..SecurityContext::default()
         }),
         volume_mounts: Some(volume_mounts(valid)),
-        // What a broker says before it ends stands in the pod's status, and so in the Cluster's.
+        // Puts a failed broker's last log lines into the pod's status, from which they reach the
+        // Cluster's.
         termination_message_policy: Some("FallbackToLogsOnError".to_owned()),
         ..Container::default()
     }
@@ -144,7 +146,7 @@ fn pod_security() -> PodSecurityContext {
         run_as_user: Some(USER),
         run_as_group: Some(USER),
         fs_group: Some(USER),
-        // A volume with a million files is not walked at every start.
+        // Avoids a recursive ownership change of a large volume on every start.
         fs_group_change_policy: Some("OnRootMismatch".to_owned()),
         seccomp_profile: Some(SeccompProfile {
             type_: "RuntimeDefault".to_owned(),
@@ -185,7 +187,7 @@ fn volumes(valid: &ValidCluster) -> Vec<Volume> {
                     path: "secret".to_owned(),
                     mode: None,
                 }]),
-                // Readable by the group that the volume is given, and by nobody else.
+                // Readable only by the owner and the pod's `fsGroup`.
                 default_mode: Some(0o440),
                 optional: None,
             }),
@@ -198,8 +200,8 @@ fn volumes(valid: &ValidCluster) -> Vec<Volume> {
             secret_name: Some(name.clone()),
             items: None,
             default_mode: Some(0o440),
-            // A Secret that was deleted must not hold up the pod: the broker itself says what it
-            // lacks.
+            // A deleted Secret must not block the pod. The broker reports missing credentials
+            // itself.
             optional: Some(true),
         }),
         ..Volume::default()
@@ -259,7 +261,7 @@ fn probe(path: &str, period_seconds: i32, failure_threshold: i32) -> Probe {
     }
 }
 
-/// The first digits of the SHA-256.
+/// Returns the first 8 bytes of the SHA-256, in hex.
 pub(in crate::cluster) fn digest(text: &str) -> String {
     let digest = Sha256::digest(text.as_bytes());
     digest

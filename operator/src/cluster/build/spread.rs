@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{
 
 use super::{HOSTNAME_LABEL, ZONE_LABEL};
 
-/// Soft, so that a cluster starts on a single node.
+/// Returns the default constraints. They are soft, so that a cluster can start on a single node.
 pub(super) fn constraints(cluster: &str) -> Vec<TopologySpreadConstraint> {
     [ZONE_LABEL, HOSTNAME_LABEL]
         .map(|key| TopologySpreadConstraint {

@@ -1,4 +1,5 @@
-//! The StatefulSet: a pod and a claim for each broker. It never restarts anything by itself.
+//! Builds the StatefulSet, with one pod and one claim per broker. It uses `OnDelete`, so it never
+//! restarts pods by itself.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,7 @@ use super::VOLUME;
 use super::network::headless_name;
 use crate::cluster::validate::ValidCluster;
 
-/// The StatefulSet, with claims of `size`.
+/// Builds the StatefulSet with claims of `size`.
 pub(in crate::cluster) fn stateful_set(
     cluster: &Cluster,
     valid: &ValidCluster,
@@ -49,7 +50,8 @@ pub(in crate::cluster) fn stateful_set(
     }
 }
 
-/// Its labels are in the claim for good, so that the claim is found after everything else is gone.
+/// Builds the claim template. Its labels stay on the claims, so they can be found after all other
+/// objects are deleted.
 fn claim(cluster: &Cluster, valid: &ValidCluster, size: &str) -> PersistentVolumeClaim {
     let request = ("storage".to_owned(), Quantity(size.to_owned()));
     PersistentVolumeClaim {

@@ -1,5 +1,5 @@
-//! The operator stops after each of its calls, and the next one comes to the same end. `HEADWATER_EXHAUSTIVE=1` stops it
-//! after reads too.
+//! Crashes the operator after each of its calls, and checks that the next operator converges to the
+//! same state. `HEADWATER_EXHAUSTIVE=1` also crashes it after reads.
 
 use serde_json::json;
 
@@ -8,7 +8,7 @@ use super::world::{World, claim_path};
 const THREE: &str = "demo-0=1@z0 demo-1=2@z1 demo-2=3@z2";
 const REPLACED: &str = "demo-0=1@z0 demo-2=3@z2 demo-1=4@z1";
 
-/// Tries every stop. Gives each end, that of the undisturbed run last.
+/// Tries every crash point and returns the final states, with that of the uninterrupted run last.
 async fn ends(start: World, members: &str) -> Vec<World> {
     let mut ends = Vec::new();
     for calls in 0.. {
@@ -25,7 +25,7 @@ async fn ends(start: World, members: &str) -> Vec<World> {
             break;
         }
     }
-    assert!(ends.len() > 10, "the operator had next to nothing to do");
+    assert!(ends.len() > 10, "the operator made too few calls");
     assert!(
         ends.iter()
             .all(|end| end.objects.keys().eq(ends[0].objects.keys()))

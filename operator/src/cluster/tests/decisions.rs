@@ -1,4 +1,4 @@
-//! Identity, restart and growth: every row of every table.
+//! Decision tables for cluster identity, restarts and claim templates.
 
 use headwater_crds::Reason;
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse};
@@ -86,7 +86,7 @@ fn a_disk_that_belongs_to_a_cluster_is_that_cluster() {
     assert_eq!(
         plan(&secret(Some(OURS), false), &found),
         remember(OURS),
-        "an operator died between"
+        "an operator crashed after forming the cluster"
     );
     assert_eq!(
         plan(&secret(Some(OTHER), false), &found),

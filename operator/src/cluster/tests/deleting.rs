@@ -1,4 +1,4 @@
-//! What a Cluster takes with it, and what it must not.
+//! Tests of which objects are deleted with a Cluster.
 
 use headwater_crds::Cluster;
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ fn owned_by(uid: &str) -> Value {
         "controller": true}])
 }
 
-/// Lets one look at a Cluster that is being deleted happen; `now` is what the API server has of it.
+/// Reconciles a terminating Cluster once. `now` is the API server's current copy of it.
 async fn look(now: Option<Cluster>, mut objects: Vec<(&str, Value)>) -> Log {
     objects.push((NAMESPACE, json!({"metadata": {"name": "headwater"}})));
     if let Some(now) = &now {

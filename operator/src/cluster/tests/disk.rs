@@ -1,4 +1,4 @@
-//! Claims and volumes against the size and the class that the resource asks for.
+//! Tests of claims and volumes against the size and class in the spec.
 
 use headwater_crds::{Cluster, Reason, Verdict};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -33,8 +33,8 @@ fn sized(size: &str) -> Cluster {
     declared
 }
 
-/// What one look at the disk asks the API server, and what it makes of a Cluster that is well otherwise. Before, the
-/// Cluster has asked for `before`.
+/// Reconciles the disk once after the desired size changed from `before` to `size`. Returns the
+/// writes, and the result for an otherwise ready Cluster.
 async fn resized(claim: PersistentVolumeClaim, before: &str, size: &str) -> (Vec<Value>, Verdict) {
     let (context, log) = context(vec![(CLAIM.to_owned(), json!(claim))]);
     let earlier = sized(before);
@@ -79,7 +79,7 @@ fn a_claim_asks_for_what_the_volume_lacks() {
     // Providers round up.
     check("1Gi", "4Gi", "1Gi", Step::Nothing);
     check("1Gi", "4Gi", "2Gi", Step::Nothing);
-    // Somebody else grows it.
+    // The claim was expanded externally.
     check("9Gi", "1Gi", "1Gi", Step::Nothing);
     let capacity = capacity();
     check("9Gi", "1Gi", "2Gi", Step::Growing { capacity });
@@ -90,7 +90,8 @@ fn a_claim_asks_for_what_the_volume_lacks() {
 
 #[tokio::test]
 async fn a_growth_that_does_not_come_about_is_taken_back() {
-    // To another size, or to what there is: Kubernetes wants more than that.
+    // Roll back to a smaller size, or to the current capacity, which Kubernetes requires the
+    // request to exceed.
     for (size, asked) in [("300Gi", "300Gi"), ("200Gi", "214748364801")] {
         let (writes, verdict) = resized(claim("20Ti", "200Gi"), "20Ti", size).await;
         let storage = &writes[0]["spec"]["resources"]["requests"]["storage"];
@@ -107,7 +108,7 @@ async fn a_volume_that_is_larger_than_asked_stays_and_holds_up_nothing() {
     let (writes, verdict) = resized(claim("2Gi", "2Gi"), "2Gi", "1Gi").await;
     assert!(writes.is_empty(), "{writes:?}");
     assert!(matches!(verdict, Verdict::Ready { .. }));
-    let message = "serves; claim data-demo-0 keeps its 2Gi, for volumes cannot be made smaller";
+    let message = "serves; claim data-demo-0 keeps its 2Gi because volumes cannot shrink";
     assert_eq!(verdict.message(), message);
 }
 
@@ -124,7 +125,7 @@ async fn a_growth_that_the_driver_has_given_up_is_for_a_person() {
         json!([{"type": "ControllerResizeError", "status": "True", "message": "over quota"}]);
     status.conditions = serde_json::from_value(condition).unwrap();
     let (writes, _) = resized(given_up.clone(), "200Gi", "300Gi").await;
-    assert_eq!(writes.len(), 1, "it is in the way of what can be");
+    assert_eq!(writes.len(), 1, "the infeasible request is lowered to a feasible size");
     let (writes, verdict) = resized(given_up, "20Ti", "20Ti").await;
     assert!(writes.is_empty(), "{writes:?}");
     assert_eq!(verdict.reason(), Reason::ClaimNotResizable);
@@ -157,7 +158,7 @@ fn a_class_is_held_against_the_volume_that_there_is() {
     assert_eq!(
         judge(Some("standard"), bound()),
         Ok(()),
-        "what the default was"
+        "the class that was the default"
     );
     assert_eq!(judge(None, bound()), Ok(()));
     let mut by_hand = claim("1Gi", "1Gi");

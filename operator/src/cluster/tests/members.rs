@@ -1,10 +1,10 @@
-//! Mistakes and faults in a cluster of several brokers.
+//! User errors and faults in a multi-broker cluster.
 
 use serde_json::json;
 
 use super::world::{World, claim_path, pod_path};
 
-/// The Cluster comes to this reason, and keeps its brokers and their claims.
+/// Asserts that the Cluster settles with `reason` and keeps all its brokers.
 async fn keeps_everything(world: &mut World, reason: &str) {
     let members = world.members();
     assert_eq!(world.settle().await, reason);

@@ -1,4 +1,4 @@
-//! Pods as Kubernetes shows them, and what a condition says of them.
+//! Tests of the conditions derived from pod states.
 
 use headwater_crds::{Reason, Verdict};
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse};
@@ -32,7 +32,7 @@ fn check(found: &Slot, reason: Reason, words: &[&str]) {
     let verdict = obstacle(found).unwrap();
     assert!(
         matches!(verdict, Verdict::Reconciling { .. }),
-        "it may pass by itself: {verdict:?}"
+        "the problem may be transient: {verdict:?}"
     );
     assert_eq!(verdict.reason(), reason);
     for word in words {
@@ -72,7 +72,7 @@ fn a_broker_that_ends_again_and_again_has_its_last_words_in_the_condition() {
     check(
         &looping,
         Reason::BrokerFailing,
-        &["exit code 2", "64 MiB is too small"],
+        &["exited with code 2", "64 MiB is too small"],
     );
     let just_ended = found(container(ended, json!({})), None);
     check(&just_ended, Reason::BrokerFailing, &["64 MiB is too small"]);
@@ -91,7 +91,7 @@ fn a_stopped_broker_that_ended_well_only_starts_again() {
     check(
         &found(container(ended, json!({})), None),
         Reason::BrokerNotReady,
-        &["starts"],
+        &["is starting"],
     );
 }
 
@@ -102,12 +102,12 @@ fn a_broker_on_its_way_says_where_it_is() {
     check(
         &at(BrokerState::Unformed),
         Reason::Forming,
-        &["which cluster"],
+        &["form or join a cluster"],
     );
     check(
         &at(BrokerState::Opening),
         Reason::BrokerNotReady,
-        &["opens its log"],
+        &["is opening its log"],
     );
     check(
         &at(BrokerState::Draining),

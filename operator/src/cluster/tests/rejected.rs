@@ -1,4 +1,4 @@
-//! A rejected edit leaves the last valid spec in force. Each `settle` runs a new operator.
+//! A rejected edit leaves the last valid spec in effect. Each `settle` runs a new operator.
 
 use serde_json::{Value, json};
 
@@ -11,7 +11,8 @@ fn unknown_setting() -> Value {
     json!({"config": {"unknown": "1"}})
 }
 
-/// Each kind of rejection, in an edit that also scales in and disables the replacement of nodes.
+/// Returns a world for each kind of rejection. Each rejected edit also scales in and disables node
+/// replacement.
 async fn rejected_worlds() -> Vec<(World, &'static str)> {
     let tier = json!({"backend": "gcs", "bucket": "b", "credentialsSecret": {"name": "absent"}});
     let invalid_label =

@@ -1,4 +1,4 @@
-//! A bucket in the resource, and what the broker gets of it.
+//! Tests of `spec.tier` and the broker configuration derived from it.
 
 use headwater_crds::{Cluster, ClusterStatus, Reason, Verdict};
 
@@ -124,14 +124,14 @@ fn a_tier_that_no_storage_has_answered_for_is_corrected_and_one_in_use_stays() {
         assert_eq!(judge(declared, None), Ok(()));
     }
     let in_use = Some("s3://logs");
-    assert_eq!(judge(&with_tier(&way), in_use), Ok(()), "another way there");
+    assert_eq!(judge(&with_tier(&way), in_use), Ok(()), "the region may change");
     for (declared, words) in [
         (&removed, ["spec.tier is not set", "set spec.tier again"]),
         (
             &moved,
             [
                 "spec.tier names s3://recrods",
-                "set backend, bucket, prefix",
+                "restore the previous backend, bucket, prefix",
             ],
         ),
     ] {

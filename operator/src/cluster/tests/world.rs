@@ -1,5 +1,5 @@
-//! A scripted Kubernetes with scripted brokers, under the real reconciler. It panics at every act that could lose records
-//! or stop two brokers at once.
+//! A scripted Kubernetes cluster and brokers that run under the real reconciler. Panics on any
+//! action that could lose records or stop two brokers at once.
 
 mod brokers;
 mod kubernetes;
@@ -21,35 +21,38 @@ use crate::context::Context;
 use crate::fake;
 use crate::metrics::Metrics;
 
-/// A world that still changes after so many reconciliations never settles.
+/// A world that still changes after this many reconciliations is considered not to converge.
 const ROUNDS_MAX: usize = 60;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct World {
-    /// What the API server has, by path.
+    /// The API server's objects, by path.
     pub(super) objects: BTreeMap<String, Value>,
-    /// The metadata. A broker's storage id is the UID of its claim.
+    /// The quorum's metadata. A broker's storage id is the UID of its claim.
     pub(super) quorum: GetMembersResponse,
-    /// Pods in the order of their evictions.
+    /// Evicted pods, in order.
     pub(super) evicted: Vec<String>,
-    /// Reasons of the events of type `Warning`.
+    /// Reasons of the `Warning` events.
     pub(super) warnings: BTreeSet<String>,
-    /// Whether the quorum refuses to let a broker go, because it has the last copy of a partition.
+    /// Whether the quorum rejects removing a broker because it holds the last replica of a
+    /// partition.
     pub(super) has_last_copies: bool,
     /// Whether replicas fail to catch up.
     pub(super) is_stuck: bool,
-    /// How many pods find a node, if not all.
+    /// Number of pods that can be scheduled, if limited.
     pub(super) nodes: Option<u64>,
     cluster_id: Option<String>,
-    /// Claims whose volumes no node reaches, by UID.
+    /// UIDs of the claims whose volumes no node can mount.
     stranded: BTreeSet<String>,
     uids: u32,
 }
 
-/// The operator's way to the world, which can end in the middle of a reconciliation.
+/// The operator's connection to the world. It can simulate a crash in the middle of a
+/// reconciliation.
 struct Wire {
     world: Mutex<World>,
-    /// How many calls are still answered. The next one takes effect, and the operator stops.
+    /// Number of calls that still get a response. The next call takes effect, but the operator
+    /// crashes.
     calls_left: Mutex<usize>,
     stopped: Notify,
 }
@@ -61,7 +64,7 @@ impl Wire {
         act: impl FnOnce(&mut World) -> T,
     ) -> BoxFuture<'static, T> {
         let answer = act(&mut self.world.lock().unwrap());
-        // A stop after a read leaves the same world as a stop after the write before it.
+        // A crash after a read leaves the same state as a crash after the preceding write.
         let counts = writes || std::env::var_os("HEADWATER_EXHAUSTIVE").is_some();
         let mut left = self.calls_left.lock().unwrap();
         if counts && *left == 0 {
@@ -74,7 +77,7 @@ impl Wire {
 }
 
 impl World {
-    /// A Cluster that no operator has seen yet.
+    /// Creates a world with a Cluster that no operator has seen yet.
     pub(super) fn declared(replicas: i32) -> World {
         let mut world = World::default();
         let mut declared = cluster(MINIMAL);
@@ -102,14 +105,15 @@ impl World {
         serde_json::from_value(self.objects[CLUSTER].clone()).unwrap()
     }
 
-    /// Reconciles until nothing changes, and gives the reason of the condition `Ready`.
+    /// Reconciles until nothing changes, and returns the reason of the `Ready` condition.
     pub(super) async fn settle(&mut self) -> String {
         self.operate(usize::MAX).await;
         let status = self.cluster().status.unwrap();
         ready_reason(&status.conditions).unwrap().to_owned()
     }
 
-    /// Runs a new operator until nothing changes or it has made so many calls. Whether it was stopped.
+    /// Runs a new operator until nothing changes or it has made `calls` calls. Returns whether it
+    /// crashed.
     pub(super) async fn operate(&mut self, calls: usize) -> bool {
         let wire = Arc::new(Wire {
             world: Mutex::new(self.clone()),
@@ -135,10 +139,10 @@ impl World {
                 return is_stopped;
             }
         }
-        panic!("it never settles: {:#}", self.objects[CLUSTER]["status"]);
+        panic!("the cluster does not converge: {:#}", self.objects[CLUSTER]["status"]);
     }
 
-    /// Each member as `pod=id@rack`.
+    /// Formats each member as `pod=id@rack`.
     pub(super) fn members(&self) -> String {
         let members = self.quorum.members.iter();
         let members = members
@@ -146,7 +150,7 @@ impl World {
         members.collect::<Vec<_>>().join(" ")
     }
 
-    /// Whether others may evict a broker.
+    /// Returns whether the disruption budget allows evicting a broker.
     pub(super) fn is_budget_open(&self) -> bool {
         let pending = self
             .nodes

@@ -1,4 +1,4 @@
-//! What a change does to records is told before it is asked for.
+//! A change's effect on records is announced before the change is requested.
 
 use std::sync::{Arc, Mutex};
 
@@ -18,7 +18,7 @@ use crate::topic::validate::validate;
 
 const DAY_MS: i64 = 86_400_000;
 
-/// The settings of the cluster's topics where they say nothing themselves.
+/// Fills in the cluster's defaults for unset fields.
 fn in_force(own: v1::TopicConfig) -> v1::TopicConfig {
     v1::TopicConfig {
         tiering: Some(own.tiering.unwrap_or(true)),
@@ -30,10 +30,10 @@ fn in_force(own: v1::TopicConfig) -> v1::TopicConfig {
     }
 }
 
-/// A broker with the topic `shop/orders`, which has the default of everything.
+/// A broker with the topic `shop/orders`, which has only default settings.
 struct Fake {
     log: Log,
-    /// Events that there were when the change was asked for.
+    /// The events that had been published when the update was requested.
     known: Mutex<Option<Vec<[String; 3]>>>,
 }
 
@@ -94,8 +94,8 @@ impl Brokers for Fake {
         _: Vec<String>,
     ) -> Answer<v1::Topic> {
         let before = self.known.lock().unwrap().replace(self.log.events());
-        assert_eq!(before, None, "it is asked for once");
-        assert_eq!(topic.revision, 41, "what was told about is what is changed");
+        assert_eq!(before, None, "the update is requested once");
+        assert_eq!(topic.revision, 41, "the update targets the announced revision");
         answer(Fake::topic_with(topic.config.unwrap()))
     }
 
@@ -128,7 +128,8 @@ impl Brokers for Fake {
     }
 }
 
-/// Declares the topic so; type and note of each event that was there before the change was asked for.
+/// Applies `spec` and returns the type and note of each event published before the update was
+/// requested.
 async fn told_before(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
     let (client, log) = server(Vec::new());
     let known = Mutex::new(None);
@@ -143,7 +144,7 @@ async fn told_before(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
     valid.has_tier = has_tier;
     converge(&context, &topic(spec), &valid).await.unwrap();
     let known = brokers.known.lock().unwrap().take();
-    let known = known.expect("the change is asked for").into_iter();
+    let known = known.expect("the update is requested").into_iter();
     known
         .map(|[type_, reason, note]| {
             assert_eq!(reason, "RetentionChanges");
@@ -212,7 +213,7 @@ async fn a_change_that_takes_nothing_from_anywhere_is_told_by_itself_alone() {
     untold("  partitions: 8\n", true).await;
     untold("  partitions: 6\n  compression: zstd\n", true).await;
     untold("  partitions: 6\n  retention: {time: 30d}\n", true).await;
-    // Without a tier it makes no difference.
+    // The setting has no effect without a tier.
     untold("  partitions: 6\n  tiering: false\n", false).await;
 }
 

@@ -1,4 +1,4 @@
-//! Brokers' refusals as conditions.
+//! Tests of converting broker errors to conditions.
 
 use headwater_crds::{Reason, Verdict};
 

@@ -17,7 +17,7 @@ fn valid(spec: &str) -> ValidTopic {
     validate(&topic(spec), &found).unwrap()
 }
 
-/// A topic of two equal partitions, with the cluster's rule for its minimum.
+/// Returns a topic with two identical partitions and the cluster's default minimum ISR size.
 fn held(replicas: i32, in_sync: i32, size_bytes: i64) -> (v1::Topic, Vec<v1::Partition>) {
     let mut topic = actual(v1::TopicConfig::default());
     topic.replication_factor = replicas;

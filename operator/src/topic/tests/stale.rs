@@ -1,4 +1,4 @@
-//! What the operator saw last may be old; it acts on what is there.
+//! The operator's cache may be stale, so it acts on the latest resource.
 
 use headwater_crds::{Topic, TopicStatus};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -11,7 +11,7 @@ use crate::topic::{Error, reconcile_once, tell};
 
 const PATH: &str = "/apis/headwater.dev/v1alpha1/namespaces/shop/topics/orders";
 
-/// The resource once it has its topic.
+/// Returns a Topic resource that is bound to a topic.
 fn with_topic() -> Topic {
     let status = TopicStatus {
         topic_id: Some("id".to_owned()),
@@ -35,7 +35,7 @@ async fn a_deleted_resource_is_not_acted_upon_nor_is_another_of_its_name() {
         let objects = there.map(|topic| (PATH.to_owned(), json!(topic)));
         let (context, log) = context(objects.into_iter().collect());
         reconcile_once(&topic(""), &context).await.unwrap();
-        // There is something to say of it: its Cluster is of a namespace that is not operated.
+        // A reconciliation writes a status, because the Cluster's namespace is not managed.
         assert_eq!(!log.writes().is_empty(), acts);
     }
 }

@@ -1,4 +1,4 @@
-//! Bytes as they come from a socket.
+//! Fuzzes request decoding with raw bytes from a socket.
 #![no_main]
 
 use bytes::Bytes;

@@ -1,11 +1,11 @@
-//! Bytes that are no request, or no longer one: refused with the place, never a panic.
+//! Malformed or truncated requests are rejected with a position and never cause a panic.
 
 use bytes::Bytes;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::frame;
-use super::oracle::made_request;
+use super::oracle::generate_request;
 use crate::{ApiKey, Request, RequestError};
 
 fn every_version() -> impl Iterator<Item = (ApiKey, i16)> {
@@ -18,9 +18,9 @@ fn every_cut_is_refused_with_its_place() {
     // Lists, strings and optional values of all sizes.
     let dice: Vec<u8> = (0..200).map(|at| 61 + (at * 13 % 150) as u8).collect();
     for (api, version) in every_version() {
-        let body = made_request(api, version, &dice);
+        let body = generate_request(api, version, &dice);
         let whole = frame(api, version, &body);
-        Request::read(whole.clone()).expect("the whole is sound");
+        Request::read(whole.clone()).expect("the complete request is valid");
         for length in 0..whole.len() {
             let error = Request::read(whole.slice(..length)).expect_err("something is missing");
             let (RequestError::Header(error) | RequestError::Malformed { error, .. }) = error
@@ -59,7 +59,7 @@ proptest! {
         removed in 0..9usize,
     ) {
         for (api, version) in every_version() {
-            let mut body = made_request(api, version, &dice).to_vec();
+            let mut body = generate_request(api, version, &dice).to_vec();
             let start = place.index(body.len() + 1);
             let end = (start + removed).min(body.len());
             body.splice(start..end, noise.iter().copied());

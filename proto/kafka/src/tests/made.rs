@@ -1,4 +1,4 @@
-//! Messages with made-up values.
+//! Generation of messages with arbitrary values.
 
 use bytes::Bytes;
 use bytes_utils::Str;
@@ -7,7 +7,8 @@ use crate::ApiKey;
 use crate::error::{CodecError, Problem};
 use crate::wire::{Field, Tagged, Wire};
 
-/// Draws values from bytes. Where these end, values stay as they are, so that fewer bytes make a simpler message.
+/// Fills a message with values drawn from random bytes. Once the bytes run out, fields keep their
+/// values, so shorter input gives a simpler message.
 pub(super) struct Maker<'a> {
     dice: &'a [u8],
     version: i16,
@@ -19,7 +20,8 @@ impl Maker<'_> {
         self.dice.split_off_first().copied()
     }
 
-    /// How long something is that was so long, or null, before. What was not null must not become it.
+    /// Draws a length for a field whose current length is `before` (`None` for null). Never makes a
+    /// non-null field null.
     fn draw_length(&mut self, before: Option<usize>, lengths: [usize; 6]) -> Option<usize> {
         match self.draw() {
             Some(0..60) | None => before,
@@ -72,11 +74,11 @@ impl Wire for Maker<'_> {
     }
 
     fn error(&self, problem: Problem) -> CodecError {
-        unreachable!("nothing is wrong with made-up values: {problem}")
+        unreachable!("generated values are valid: {problem}")
     }
 }
 
-/// A message of an API and a version, drawn from `dice`.
+/// Generates a message of the given API and version from `entropy`.
 pub(super) fn made<T: Field + Default>(api: ApiKey, version: i16, dice: &[u8]) -> T {
     let is_flexible = api.is_flexible(version);
     let mut maker = Maker {
@@ -84,5 +86,5 @@ pub(super) fn made<T: Field + Default>(api: ApiKey, version: i16, dice: &[u8]) -
         version,
         is_flexible,
     };
-    crate::wire::read(&mut maker).expect("made-up values are sound")
+    crate::wire::read(&mut maker).expect("generated values are valid")
 }

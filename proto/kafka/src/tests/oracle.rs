@@ -1,4 +1,4 @@
-//! The kafka-protocol crate as a second opinion on every message in every version.
+//! Differential tests of every message and version against the kafka-protocol crate.
 
 use std::fmt::Debug;
 
@@ -14,7 +14,8 @@ use crate::wire::{Field, read};
 use crate::writer::Writer;
 use crate::{ApiKey, messages as ours};
 
-/// Holds a message against theirs: bytes, fields and values are the same, in both directions.
+/// Asserts that a message has the same bytes, fields and values as in the kafka-protocol crate, in
+/// both directions.
 fn compare<Ours, Theirs>(api: ApiKey, version: i16, dice: &[u8])
 where
     Ours: Field + Default + Debug + PartialEq,
@@ -44,22 +45,24 @@ where
     assert_eq!(again, message, "version {version}");
 }
 
-/// The bytes of a message alone.
+/// Encodes a message body, without length prefix or header.
 pub(super) fn written(api: ApiKey, version: i16, message: &mut dyn Field) -> Bytes {
     let mut writer = Writer::new(version, api.is_flexible(version));
     writer.begin_frame();
     message
         .carry(&mut writer)
-        .expect("a made-up message can be written");
+        .expect("a generated message can be encoded");
     let parts = writer.frame().expect("it is small");
     Bytes::from(parts.concat()).slice(4..)
 }
 
-/// Both have the same names and values in the same order. Theirs also has fields of other versions in between, and what a
-/// version lacks is an empty list there where it is null here.
+/// Asserts that both have the same field names and values in the same order. The reference type
+/// also has fields of other versions in between, and uses an empty list where a field missing from
+/// a version is null here.
 fn assert_same_fields(ours: &impl Debug, theirs: &impl Debug) {
     let (ours, theirs) = (format!("{ours:#?}"), format!("{theirs:#?}"));
-    // Tells structs of a request from those of the same name in its response.
+    // The `Requested` prefix only distinguishes request structs from response structs of the same
+    // name.
     let ours = ours.replace("Requested", "");
     let mut rest = theirs.lines();
     for line in ours.lines().filter(|line| !line.ends_with(": None,")) {
@@ -81,8 +84,8 @@ macro_rules! messages {
             }
         }
 
-        /// A request with made-up values, without its header.
-        pub(super) fn made_request(api: ApiKey, version: i16, dice: &[u8]) -> Bytes {
+        /// Generates a request body with arbitrary values.
+        pub(super) fn generate_request(api: ApiKey, version: i16, dice: &[u8]) -> Bytes {
             match api {
                 $(ApiKey::$api => {
                     written(api, version, &mut made::<ours::$request>(api, version, dice))

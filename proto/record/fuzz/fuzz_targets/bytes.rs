@@ -1,4 +1,4 @@
-//! Bytes as they come from a socket or a file.
+//! Fuzzes batch decoding with raw bytes from a socket or a file.
 #![no_main]
 
 use bytes::Bytes;

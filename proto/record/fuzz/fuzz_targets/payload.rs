@@ -1,5 +1,5 @@
-//! What stands behind a sound header and a fitting CRC: the first byte chooses the codec, the next
-//! four are the record count, the rest is the payload.
+//! Fuzzes the payload after a valid header and CRC. The first input byte selects the codec, the
+//! next four are the record count, and the rest is the payload.
 #![no_main]
 
 use bytes::Bytes;
@@ -45,5 +45,5 @@ fn sealed(codec: Compression, count: u32, payload: &[u8]) -> Batch {
     bytes[57..61].copy_from_slice(&count.to_be_bytes());
     let crc = crc32c::crc32c(&bytes[21..]);
     bytes[17..21].copy_from_slice(&crc.to_be_bytes());
-    Batch::verify(bytes.into(), usize::MAX).expect("header and CRC are sound")
+    Batch::verify(bytes.into(), usize::MAX).expect("header and CRC are valid")
 }

@@ -1,4 +1,4 @@
-//! Records that were pushed come back.
+//! Fuzzes that records round-trip through a batch.
 #![no_main]
 
 use headwater_record::{Batch, BatchBuilder, Compression, Header, Record};
@@ -49,7 +49,7 @@ fuzz_target!(|input: (Codec, Vec<Input>)| {
     let mut builder = BatchBuilder::new(codec);
     let mut kept = Vec::new();
     for record in inputs.into_iter().map(Record::from) {
-        // Refused where its time is too far from the first record's.
+        // Rejected if its timestamp is too far from the first record's.
         if builder.push(&record).is_ok() {
             kept.push(record);
         }
@@ -59,9 +59,9 @@ fuzz_target!(|input: (Codec, Vec<Input>)| {
         assert!(kept.is_empty());
         return;
     };
-    let batch = Batch::verify(batch.bytes().clone(), usize::MAX).expect("an own batch verifies");
+    let batch = Batch::verify(batch.bytes().clone(), usize::MAX).expect("a batch that we built verifies");
     let read = batch
         .records(decoded_bytes_max)
-        .expect("an own batch decodes");
+        .expect("a batch that we built decodes");
     assert!(read.into_iter().map(|stored| stored.record).eq(kept));
 });

@@ -1,4 +1,4 @@
-//! Batches of Apache's own Java client read by this crate, and the other way around.
+//! Reads batches of Apache's Java client with this crate, and vice versa.
 
 mod vectors;
 
@@ -117,7 +117,8 @@ fn the_java_client_reads_our_batches() {
     );
 }
 
-/// The committed records in batches of ours, with all header fields that we write.
+/// Writes the committed records as our own batches, covering all header fields that this crate
+/// writes.
 fn write_ours(dir: &Path) {
     let mut ours = Vectors::load(&Vectors::committed_dir());
     ours.made_by = "headwater-record".to_owned();

@@ -1,4 +1,4 @@
-//! The shape of a vectors directory, which `clients/kafka-vectors` describes.
+//! The format of a vectors directory, which `clients/kafka-vectors` describes.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -113,7 +113,7 @@ impl RecordVector {
     }
 }
 
-/// Lower-case hex; `6162*3` is `616261626162`.
+/// Parses lower-case hex with an optional repeat count: `6162*3` is `616261626162`.
 pub(crate) fn bytes_from_hex(hex: &str) -> Bytes {
     let (hex, times) = match hex.split_once('*') {
         Some((hex, times)) => (hex, times.parse().expect("a repeat count")),

@@ -1,4 +1,4 @@
-//! Bytes that are no batch, or no longer one: refused, never a panic.
+//! Malformed and corrupted batches are rejected and never cause a panic.
 
 use bytes::{BufMut, Bytes};
 use headwater_record::{Batch, BatchHeader, Decoding, Header, Record, RecordError, batches};
@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use crate::DECODED_BYTES_MAX;
 use crate::strategy::{CODECS, batch_of, codec, records};
 
-/// Makes length and CRC fit the bytes, so that what comes behind those checks is reached.
+/// Fixes the length and CRC to match the bytes, so that the later checks are reached.
 fn sealed(mut bytes: Vec<u8>) -> Bytes {
     let length = (bytes.len() - 12) as i32;
     bytes[8..12].copy_from_slice(&length.to_be_bytes());
@@ -21,7 +21,7 @@ fn read_sealed(bytes: Vec<u8>) -> Result<usize, RecordError> {
     let batch = Batch::verify(sealed(bytes), usize::MAX)?;
     let records = batch.records(DECODED_BYTES_MAX);
     let (bytes_max, window_bytes_max) = (DECODED_BYTES_MAX, usize::MAX);
-    // No batch passes validation that a consumer cannot decode.
+    // Every batch that passes validation must be decodable by a consumer.
     for decoding in [
         Decoding::Buffered { bytes_max },
         Decoding::Streamed { window_bytes_max },
@@ -106,7 +106,8 @@ fn every_cut_is_refused() {
                 "{codec} {size}"
             );
             if size >= BatchHeader::SIZE_BYTES {
-                // What is cut may be a codec's end mark or checksum, behind the last record.
+                // The truncation may remove only a codec's end mark or checksum, after the last
+                // record.
                 let resealed = read_sealed(batch.bytes()[..size].to_vec());
                 assert!(matches!(resealed, Err(_) | Ok(4)), "{codec} {size}");
             }
@@ -125,7 +126,7 @@ proptest! {
     }
 
     #[test]
-    fn noise_behind_a_sound_header_never_panics(
+    fn noise_after_a_valid_header_never_panics(
         noise in vec(any::<u8>(), 0..300),
         codec in codec(),
         count in prop_oneof![1..50i32, Just(i32::MAX)],
@@ -138,7 +139,7 @@ proptest! {
     }
 
     #[test]
-    fn splices_of_sound_batches_never_panic(
+    fn splices_of_valid_batches_never_panic(
         records in records(),
         codec in codec(),
         at in any::<prop::sample::Index>(),

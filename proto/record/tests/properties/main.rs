@@ -1,4 +1,4 @@
-//! What holds for every batch, and for bytes that are none.
+//! Properties of all batches and of malformed input.
 
 mod hostile;
 mod oracle;
@@ -26,7 +26,7 @@ fn read(batch: &Batch) -> Vec<Record> {
 
 proptest! {
     #[test]
-    fn records_come_back_as_they_were_pushed(
+    fn records_round_trip(
         records in records(),
         codec in codec(),
         producer in producer(),
@@ -50,7 +50,7 @@ proptest! {
     }
 
     #[test]
-    fn batches_end_to_end_are_walked_up_to_the_cut(
+    fn concatenated_batches_are_iterated_up_to_a_truncation(
         lists in prop::collection::vec((records(), codec()), 1..5),
         cut in any::<prop::sample::Index>(),
     ) {

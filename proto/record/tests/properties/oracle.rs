@@ -1,5 +1,5 @@
-//! The kafka-protocol crate as a second opinion. It keeps headers in a map, so names do not repeat
-//! here; Apache's own client is the witness for those.
+//! Uses the `kafka-protocol` crate as an oracle. It keeps headers in a map, so names do not repeat
+//! here; Apache's own client covers that case.
 
 use bytes::{Bytes, BytesMut};
 use headwater_record::{Batch, Compression, Header, ProducerIdentity, Record};

@@ -1,4 +1,4 @@
-//! Arbitrary records and batches.
+//! Proptest strategies for records and batches.
 
 use bytes::Bytes;
 use headwater_record::{Batch, BatchBuilder, Compression, Header, ProducerIdentity, Record};
@@ -37,7 +37,7 @@ fn record() -> impl Strategy<Value = Record> {
     )
 }
 
-/// Null, noise, or bytes that compress.
+/// Generates null, random bytes or compressible bytes.
 fn field(bytes_max: usize) -> impl Strategy<Value = Option<Bytes>> {
     prop_oneof![
         Just(None),

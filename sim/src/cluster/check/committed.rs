@@ -1,4 +1,4 @@
-//! What is committed of a partition, by whoever said so first.
+//! A partition's committed records, as first reported by any replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,32 +14,32 @@ use crate::cluster::storage::Slot;
 pub(in crate::cluster) struct Committed {
     batches: BTreeMap<Offset, Batch>,
     pub(in crate::cluster) end: Offset,
-    /// Where each batch is, by its producer and first record.
+    /// Offset of each batch, by producer and first record.
     places: BTreeMap<(u64, u64), Offset>,
-    /// The next sequence of each producer that has an id.
+    /// The next sequence of each idempotent producer.
     sequences: BTreeMap<i64, i32>,
-    /// Producer ids, and sequences other than 0 with which their first batch may begin.
+    /// Producer ids with the nonzero sequences at which their first batch may start.
     pub(super) resume_points: BTreeSet<(i64, i32)>,
-    /// What plain producers and others were told, by producer and first record.
+    /// Acknowledged offsets, by producer and first record.
     heard: BTreeMap<(usize, u64), Offset>,
-    /// The last leadership that somebody has begun.
+    /// The latest leader epoch that a replica has started.
     led: LeaderEpoch,
-    /// The last leadership that may have begun without some of what was committed before.
+    /// The last leader epoch that may have begun without some committed records.
     pub(super) loss_epoch: LeaderEpoch,
-    /// Who confirms under each leadership.
+    /// The process that acknowledges in each leader epoch.
     confirms: BTreeMap<LeaderEpoch, ProcessId>,
     /// Records below may have been deleted.
     pub(in crate::cluster) deleted: Offset,
 }
 
 impl Committed {
-    /// The last batch, unless it may be lost and nobody has said so yet.
+    /// Returns the last batch, unless a loss may have removed it and no leader has started since.
     pub(in crate::cluster) fn last(&self, loss_epoch: LeaderEpoch) -> Option<Batch> {
         let last = self.batches.values().next_back();
         last.filter(|_| loss_epoch <= self.led).cloned()
     }
 
-    /// Looks at what a replica takes for committed and was not looked at before.
+    /// Checks the records that a replica has committed since the last check.
     pub(super) fn compare(&mut self, broker: BrokerId, slot: &mut Slot) {
         let (view, end) = (slot.replica.view(), slot.replica.high_watermark());
         assert!(
@@ -56,7 +56,7 @@ impl Committed {
         }
     }
 
-    /// A batch is committed, as a broker says.
+    /// Records a batch that a broker reports as committed.
     fn take(&mut self, broker: BrokerId, batch: Batch) {
         let offset = batch.header().base_offset;
         if let Some(known) = self.batches.get(&offset) {
@@ -86,7 +86,8 @@ impl Committed {
         self.batches.insert(offset, batch);
     }
 
-    /// A replica begins to lead. Returns the first batch that was committed and is lost, if one is, as it may be.
+    /// Checks a new leader's log. Returns the first committed batch that it has lost, where that is
+    /// allowed.
     pub(super) fn is_led(&mut self, epoch: LeaderEpoch, replica: &Replica) -> Option<Batch> {
         if epoch <= self.led {
             return None;
@@ -121,7 +122,7 @@ impl Committed {
         }
     }
 
-    /// A process says that a batch is stored at an offset.
+    /// Checks a process's acknowledgement of a batch at an offset.
     pub(super) fn is_confirmed(
         &mut self,
         by: ProcessId,
@@ -141,7 +142,7 @@ impl Committed {
         }
     }
 
-    /// A producer has heard that. Its records are in the order in which it has sent them.
+    /// Checks that a producer's acknowledged records are in the order in which it sent them.
     pub(super) fn is_heard(&mut self, produce: &Produce, offset: Offset) {
         let name = (produce.producer, produce.first);
         if produce.acks != Acks::All || offset >= self.end {
@@ -159,7 +160,7 @@ impl Committed {
         self.heard.insert(name, offset);
     }
 
-    /// A consumer that reads on at `next` gets a batch.
+    /// Checks a batch delivered to a consumer at position `next`.
     pub(in crate::cluster) fn is_read(&self, batch: &Batch, next: Offset) {
         let header = batch.header();
         let known = self.batches.get(&header.base_offset);
@@ -173,13 +174,13 @@ impl Committed {
         assert!(follows, "a consumer at {next} gets {}", header.base_offset);
     }
 
-    /// A consumer is told that records up to there are deleted.
+    /// Checks that the records a consumer skips were deleted.
     pub(in crate::cluster) fn may_skip_to(&self, start: Offset) {
         assert!(start <= self.deleted, "a consumer skips to {start}");
     }
 }
 
-/// Whether a replica holds a batch, or has let go of it because it was deleted.
+/// Whether a replica holds a batch, or dropped it because it was deleted.
 pub(in crate::cluster) fn has(replica: &Replica, batch: &Batch) -> bool {
     let (view, header) = (replica.view(), batch.header());
     let read = view.read_copy(header.base_offset, 1);

@@ -1,4 +1,4 @@
-//! What a run has seen: one in which nothing happened proves nothing.
+//! Coverage counters. A run in which nothing happened proves nothing.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,27 +10,27 @@ use headwater_log::PartitionKey;
 
 use crate::cluster::faults::Fault;
 
-/// A seed counts with so many changes of leader of one partition.
+/// Minimum leader changes of one partition for a seed to count.
 const LEADER_CHANGES_MIN: u64 = 3;
-/// And with so many acknowledged records.
+/// Minimum acknowledged records for a seed to count.
 const ACKED_RECORDS_MIN: u64 = 1_000;
 
-/// How often something has happened.
+/// Event counts of a run.
 #[derive(Clone, Default, Debug)]
 pub struct Counts {
     faults: BTreeMap<Fault, u64>,
     /// Processes that were started.
     pub(in crate::cluster) starts: u64,
-    /// Records of which a producer has heard that they are stored.
+    /// Records whose acknowledgement reached a producer.
     pub acked_records: u64,
-    /// Who has led each partition last.
+    /// The last leader of each partition.
     leaders: BTreeMap<PartitionKey, BrokerId>,
     leader_changes: BTreeMap<PartitionKey, u64>,
     in_sync_shrank: u64,
     in_sync_grew: u64,
-    /// Logs that were cut, or begun anew.
+    /// Logs that were truncated or reset.
     pub(in crate::cluster) cuts: u64,
-    /// Leaders that began without some of what was committed, as they may.
+    /// Leaders that began without some committed records, where that is allowed.
     pub(in crate::cluster) losses: u64,
     producer_ids: i64,
 }
@@ -45,7 +45,7 @@ impl Counts {
         self.producer_ids
     }
 
-    /// The metadata has something else to say of a partition.
+    /// Counts a change to a partition's metadata.
     pub(super) fn partition(
         &mut self,
         key: PartitionKey,
@@ -62,7 +62,7 @@ impl Counts {
         self.in_sync_grew += u64::from(after.isr.len() > in_sync);
     }
 
-    /// Changes of leader of the partition that had the most.
+    /// Returns the highest number of leader changes of any partition.
     pub fn leader_changes(&self) -> u64 {
         self.leader_changes.values().copied().max().unwrap_or(0)
     }
@@ -72,14 +72,14 @@ impl Counts {
         self.leader_changes() >= LEADER_CHANGES_MIN && self.acked_records >= ACKED_RECORDS_MIN
     }
 
-    /// Faults that never struck.
+    /// Returns the faults that were never injected.
     pub(in crate::cluster) fn missing_faults(&self) -> Vec<Fault> {
         let all = Fault::value_variants().iter().copied();
         all.filter(|fault| !self.faults.contains_key(fault))
             .collect()
     }
 
-    /// Adds those of another run.
+    /// Adds the counts of another run.
     pub fn add(&mut self, other: &Counts) {
         for (fault, count) in &other.faults {
             *self.faults.entry(*fault).or_default() += count;

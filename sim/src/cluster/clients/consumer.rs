@@ -1,4 +1,4 @@
-//! Consumers: read a partition from its beginning up to the high watermark, from whoever leads.
+//! Consumers, which read a partition from its start to the high watermark, from the current leader.
 
 use headwater_core::ids::BrokerId;
 use headwater_log::PartitionKey;
@@ -12,14 +12,13 @@ use crate::cluster::simulation::{Event, Simulation};
 pub(in crate::cluster) struct Consumer {
     pub(in crate::cluster) key: PartitionKey,
     pub(in crate::cluster) next: Offset,
-    /// The last leadership that it has heard of: earlier ones may know less.
+    /// The latest leader epoch seen. Earlier leaders may have a lower high watermark.
     epoch: LeaderEpoch,
     asks: BrokerId,
-    /// Number of its present request; answers to earlier ones are late.
+    /// Number of the current request. Responses to earlier ones are stale.
     request: u64,
 }
 
-/// A request.
 #[derive(Clone)]
 pub(in crate::cluster) struct Read {
     consumer: usize,
@@ -28,12 +27,11 @@ pub(in crate::cluster) struct Read {
     request: u64,
 }
 
-/// The answer.
 pub(in crate::cluster) struct ReadAnswer {
     read: Read,
-    /// `None`: the broker does not lead.
+    /// `None` if the broker is not the leader.
     found: Option<Found>,
-    /// Who leads, as far as the broker knows.
+    /// The leader, as far as the broker knows.
     leader: Option<BrokerId>,
 }
 
@@ -58,7 +56,7 @@ impl Simulation {
         self.after(0, Event::Consume(number));
     }
 
-    /// A consumer asks for what comes next, again if it was not answered.
+    /// Sends a consumer's next fetch, or repeats one that got no response.
     pub(in crate::cluster) fn consume(&mut self, number: usize) {
         let consumer = &mut self.consumers[number];
         if self.check.image.partition(consumer.key).is_none() {
@@ -77,7 +75,7 @@ impl Simulation {
         self.after(pause_ms, Event::Consume(number));
     }
 
-    /// A broker is asked for records.
+    /// Handles a consumer's fetch on a broker.
     pub(in crate::cluster) fn read(&mut self, id: BrokerId, read: Read) {
         let Some(storage) = self.storage(id) else {
             return;
@@ -141,7 +139,7 @@ impl Simulation {
         }
     }
 
-    /// What was committed from `end` on is lost, as it may be: those who have read it read on there.
+    /// Rewinds consumers after an allowed loss of the records from `end` on.
     pub(in crate::cluster) fn readers_go_back(&mut self, key: PartitionKey, end: Offset) {
         let readers = self.consumers.iter_mut().filter(|reader| reader.key == key);
         for reader in readers {

@@ -1,5 +1,5 @@
-//! Producers: those with an id send again until they know the outcome or give up, plain ones send again only what was
-//! certainly not stored.
+//! Producers. Idempotent ones retry until they know the outcome or time out. Plain ones retry only
+//! what was certainly not stored.
 
 use std::collections::VecDeque;
 
@@ -13,9 +13,9 @@ use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Simulation};
 use crate::process::WALL_MS;
 
-/// An answer is given up after that.
+/// Request timeout.
 const REQUEST_MS: u64 = 1_500;
-/// A record is given up after that.
+/// Delivery timeout of a record.
 const DELIVERY_MS: u64 = 20_000;
 
 /// Sequence of a Kafka producer that outlived an earlier topic of the same name.
@@ -24,7 +24,7 @@ const RESUMED_SEQUENCE: i32 = 1_000;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Grpc,
-    /// Resumes at any sequence where the leader does not know it.
+    /// Resumes at any sequence if the leader does not know the producer.
     Kafka,
     /// Takes a new id whenever all its batches are acknowledged.
     ShortLived,
@@ -36,23 +36,23 @@ pub(in crate::cluster) struct Producer {
     kind: Kind,
     pub(in crate::cluster) key: PartitionKey,
     acks: Acks,
-    /// By which brokers know what it sends again; `None` for a plain one.
+    /// The producer id for deduplication, or `None` for a plain producer.
     id: Option<i64>,
     next_sequence: i32,
     next_record: u64,
-    /// So many batches may be on their way.
+    /// Maximum batches in flight.
     batches_max: usize,
     pause_ms: u64,
     sent: VecDeque<Sent>,
-    /// Whom it takes for the leader.
+    /// The presumed leader.
     asks: BrokerId,
-    /// When the last of its requests arrives.
+    /// Arrival time of the last request.
     arrives_ms: u64,
     attempts: u64,
     pause_until_ms: u64,
 }
 
-/// A batch without an outcome.
+/// A batch whose outcome is pending.
 struct Sent {
     batch: Batch,
     /// Number of its first record.
@@ -66,11 +66,10 @@ struct Sent {
 struct Attempt {
     number: u64,
     sent_ms: u64,
-    /// All before it were known to be stored.
+    /// Whether all earlier batches were acknowledged.
     was_first: bool,
 }
 
-/// A request.
 #[derive(Clone)]
 pub(in crate::cluster) struct Produce {
     pub(in crate::cluster) producer: usize,
@@ -82,12 +81,11 @@ pub(in crate::cluster) struct Produce {
     pipeline: PipelinePosition,
 }
 
-/// The answer.
 pub(in crate::cluster) struct Produced {
     pub(in crate::cluster) by: BrokerId,
     pub(in crate::cluster) produce: Produce,
     pub(in crate::cluster) result: Result<Offset, Refusal>,
-    /// Who leads, as far as the broker knows.
+    /// The leader, as far as the broker knows.
     pub(in crate::cluster) leader: Option<BrokerId>,
 }
 
@@ -108,7 +106,7 @@ impl Produce {
     }
 }
 
-/// Who has written a batch, and the number of its first record there.
+/// Identifies a batch by its producer and the number of its first record.
 pub(in crate::cluster) fn batch_name(batch: &Batch) -> (u64, u64) {
     let first = batch.iter_records(1 << 20).expect("it is well").next();
     let record = first.expect("it has records").expect("it is well").record;
@@ -118,7 +116,7 @@ pub(in crate::cluster) fn batch_name(batch: &Batch) -> (u64, u64) {
 }
 
 impl Producer {
-    /// The next records, as one batch.
+    /// Builds a batch of the next records.
     fn batch(&mut self, now_ms: u64, count: u64) -> Sent {
         let mut builder = BatchBuilder::new(Compression::None);
         if let Some(id) = self.id {
@@ -150,7 +148,7 @@ impl Producer {
         }
     }
 
-    /// Nobody knows what became of what is on its way: it goes on as somebody else.
+    /// Abandons the batches in flight and continues under a new producer id.
     fn begin_anew(&mut self, next_id: i64) {
         self.sent.clear();
         self.next_sequence = 0;
@@ -194,7 +192,7 @@ impl Simulation {
         self.after(0, Event::Produce(number));
     }
 
-    /// A producer looks around: it gives up, begins a batch, and sends what is to be sent.
+    /// Steps a producer: applies timeouts, builds a batch and sends what is due.
     pub(in crate::cluster) fn produce(&mut self, number: usize) {
         let (now_ms, other) = (self.now_ms, self.any_broker());
         let (count, is_quiet) = (self.rng.within(1, 8), self.is_quiet);
@@ -294,7 +292,7 @@ impl Simulation {
                 producer.sent.remove(at);
                 return self.check.heard(&produce, offset);
             }
-            // What it has sent since will be answered as well.
+            // The response is stale. The newer attempt gets its own.
             (Err(_), None) => return,
             (Err(Refusal::OutcomeUnknown), _) if producer.id.is_none() => {
                 producer.sent.remove(at);
@@ -323,7 +321,7 @@ impl Simulation {
         producer.pause_until_ms = now_ms + 50;
     }
 
-    /// Whether a producer waits for something.
+    /// Whether no producer has a pending batch.
     pub(in crate::cluster) fn all_produced(&self) -> bool {
         self.producers
             .iter()

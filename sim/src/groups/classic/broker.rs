@@ -1,4 +1,4 @@
-//! Questions of classic members at the broker, and its answers.
+//! The broker's handling of classic members' requests.
 
 use std::collections::BTreeMap;
 
@@ -12,18 +12,18 @@ use super::{ClassicEvent, FIRST_NUMBER};
 use crate::groups::check::Acknowledged;
 use crate::groups::simulation::{Event, Simulation};
 
-/// What a broker knows of a question.
+/// The broker's state of a pending request.
 #[derive(Debug)]
 pub(super) struct Open {
     place: usize,
     connection: u64,
     question: Question,
-    /// Of a fetch: what had been acknowledged when it was seen.
+    /// For an offset fetch, the commits that had been acknowledged when the coordinator saw it.
     least: BTreeMap<PartitionKey, Acknowledged>,
 }
 
 impl Simulation {
-    /// A member sends something. It arrives later, or not at all.
+    /// Sends a member's request. It arrives later, or not at all.
     pub(super) fn ask_classic(&mut self, place: usize, question: Question, request: Request) {
         if self.strikes("a connection broke", 4) {
             self.classic.members[place].broken = true;
@@ -79,7 +79,8 @@ impl Simulation {
         });
     }
 
-    /// Whether the question is a classic member's; notes what an answer must have.
+    /// Returns whether the request is a classic member's, and records the commits that its response
+    /// must reflect.
     pub(in crate::groups) fn note_classic_turn(
         &mut self,
         ticket: Ticket,
@@ -99,7 +100,7 @@ impl Simulation {
         true
     }
 
-    /// A connection has gone: nobody waits for what was asked on it.
+    /// Cancels the pending requests of a member's closed connections.
     pub(super) fn hang_up(&mut self, place: usize) {
         let member = &self.classic.members[place];
         let open = self.classic.open.iter();
@@ -111,14 +112,14 @@ impl Simulation {
         }
     }
 
-    /// The broker has gone, and with it all connections.
+    /// Breaks all connections with a pending request, after the broker is lost.
     pub(in crate::groups) fn hang_up_all(&mut self) {
         for open in std::mem::take(&mut self.classic.open).into_values() {
             self.classic.members[open.place].broken = true;
         }
     }
 
-    /// The broker answers: what it says now has to be true.
+    /// Sends a response, and checks that it is correct at this moment.
     pub(in crate::groups) fn say_classic(
         &mut self,
         ticket: Ticket,
@@ -155,7 +156,7 @@ impl Simulation {
         self.after(delay_ms, Event::Classic(hear));
     }
 
-    /// What is wrong with an answer.
+    /// Returns the invariant that a response violates, if any.
     fn check_answer(&mut self, open: &Open, answer: &Answer) -> Option<String> {
         let group = self.classic.members[open.place].group;
         let check = &mut self.classic.check;
@@ -164,7 +165,7 @@ impl Simulation {
                 check.joined(group, joined.generation, place_of(&joined.leader))
             }
             (Answer::Classic(Said::Synced(synced)), Question::Sync(generation)) => {
-                // Who came back by its static name while the others met may have been given nothing.
+                // A static member that returned during the join phase may have an empty assignment.
                 let bytes = &synced.assignment;
                 let number = (!bytes.is_empty()).then(|| read_assignment(bytes).0)?;
                 check.synced(group, *generation, number)
@@ -209,7 +210,7 @@ impl Simulation {
     }
 }
 
-/// The place of a member, which its id tells.
+/// Returns a member's index, which is part of its id.
 fn place_of(id: &MemberId) -> usize {
     let mut parts = id.as_str().split('-');
     let place = parts.nth(1).and_then(|place| place.parse().ok());

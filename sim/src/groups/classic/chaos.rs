@@ -1,10 +1,10 @@
-//! What goes wrong with classic members.
+//! Faults of classic members.
 
 use super::ClassicEvent;
 use crate::groups::simulation::{Event, Simulation};
 
 impl Simulation {
-    /// Something happens to a classic member.
+    /// Triggers one random event for a classic member.
     pub(in crate::groups) fn chaos_classic(&mut self) {
         if self.classic.members.is_empty() {
             return;
@@ -25,7 +25,7 @@ impl Simulation {
         }
     }
 
-    /// Each classic group has a member from here on.
+    /// Makes sure that each classic group has a live member.
     pub(in crate::groups) fn calm_classic_down(&mut self) {
         for number in 0..self.classic.groups.len() {
             let mut members = self.classic.members.iter();
@@ -34,7 +34,7 @@ impl Simulation {
         }
     }
 
-    /// A process begins, if there is none.
+    /// Starts the member's process unless it is running.
     pub(super) fn begin_classic(&mut self, place: usize) {
         let member = &mut self.classic.members[place];
         if !std::mem::replace(&mut member.alive, true) {
@@ -42,7 +42,7 @@ impl Simulation {
         }
     }
 
-    /// The process is gone without a word.
+    /// Kills the member's process without leaving the group.
     pub(super) fn crash_classic(&mut self, place: usize) {
         self.classic.members[place].end();
     }

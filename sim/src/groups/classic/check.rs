@@ -1,23 +1,23 @@
-//! What must always hold of generations, judged by what members were told.
+//! Invariants of generations, checked against what members received.
 
 use std::collections::BTreeMap;
 
 use headwater_core::group::classic::GenerationId;
 
-/// A group by its number, and a generation of it.
+/// A group's index and one of its generations.
 type Generation = (usize, i32);
 
-/// Everything that was said of generations.
+/// The leaders and assignments reported for each generation.
 #[derive(Debug, Default)]
 pub(super) struct ClassicCheck {
-    /// Who leads, by the place of the member.
+    /// The index of each generation's leader.
     leaders: BTreeMap<Generation, usize>,
-    /// The number that its leader gave the assignment.
+    /// The number that each generation's leader gave its assignment.
     assignments: BTreeMap<Generation, u64>,
 }
 
 impl ClassicCheck {
-    /// A member hears who leads a generation; what is wrong with that.
+    /// Checks the leader that a member receives for a generation. Returns any violation.
     pub(super) fn joined(
         &mut self,
         group: usize,
@@ -29,7 +29,7 @@ impl ClassicCheck {
             .then(|| format!("{generation:?} of classic {group} is led by {known} and by {leader}"))
     }
 
-    /// A member hears its part of an assignment; what is wrong with that.
+    /// Checks the assignment that a member receives. Returns any violation.
     pub(super) fn synced(
         &mut self,
         group: usize,
@@ -45,7 +45,7 @@ impl ClassicCheck {
         })
     }
 
-    /// A commit was taken; what is wrong with that.
+    /// Checks an accepted commit. Returns any violation.
     pub(super) fn committed(&self, group: usize, generation: GenerationId) -> Option<String> {
         let later = (group, generation.0 + 1)..(group + 1, 0);
         let (later, _) = self.assignments.range(later).next()?;

@@ -1,5 +1,5 @@
-//! A Kafka client as an application would have it. It asks one thing at a time, and gives up all partitions before it joins
-//! again.
+//! A simulated Kafka consumer. It has one request in flight at a time, and releases all partitions
+//! before it rejoins.
 
 use std::collections::BTreeMap;
 
@@ -18,20 +18,20 @@ use crate::groups::simulation::{Event, Simulation};
 
 const REBALANCE_TIMEOUT_MS: u32 = 8_000;
 
-/// What a member does next.
+/// A member's next action.
 #[derive(Clone, Debug)]
 enum Step {
-    /// Commit what it has read, and join.
+    /// Commit the current positions, and join.
     Join,
-    /// Ask for its assignment, and as the leader divide the partitions.
+    /// Request the assignment and, as leader, assign the partitions.
     Sync(Box<Joined>),
-    /// Ask where its partitions begin.
+    /// Fetch the committed offsets of the assigned partitions.
     Fetch(Vec<PartitionKey>),
-    /// Read, commit, and give signs of life.
+    /// Read, commit and send heartbeats.
     Read,
 }
 
-/// One client. Its place stays when its process dies.
+/// One client. It keeps its index when its process dies.
 #[derive(Debug)]
 pub(in crate::groups) struct ClassicMember {
     pub(super) group: usize,
@@ -39,18 +39,18 @@ pub(in crate::groups) struct ClassicMember {
     session_timeout_ms: u32,
     pub(super) alive: bool,
     pub(super) paused_until_ms: u64,
-    /// Counts its connections; and the latest from which the broker has heard.
+    /// The number of its current connection, and of the latest one that the broker has seen.
     pub(super) connection: u64,
     pub(super) connection_seen: u64,
-    /// What it sends from here on does not arrive.
+    /// Whether its connection is broken, so that further requests are lost.
     pub(super) broken: bool,
-    /// Since when it has waited for an answer.
+    /// The time at which its pending request was sent.
     pub(super) asked_ms: Option<u64>,
     beat_ms: u64,
     pub(super) id: Option<MemberId>,
     generation: GenerationId,
     step: Step,
-    /// As the leader: what there was to divide.
+    /// As leader, the partitions that it assigned.
     divided: Option<Vec<PartitionKey>>,
     pub(super) reading: BTreeMap<PartitionKey, u64>,
     is_committed: bool,
@@ -85,7 +85,7 @@ impl ClassicMember {
         }
     }
 
-    /// Its process is gone; the next one there knows nothing of it.
+    /// Ends its process. The next process starts without any state.
     pub(super) fn end(&mut self) {
         self.alive = false;
         self.id = None;
@@ -112,7 +112,7 @@ impl ClassicMember {
 }
 
 impl Simulation {
-    /// What a client does from time to time.
+    /// Runs a client's periodic work.
     pub(super) fn wake_classic(&mut self, place: usize) {
         let now_ms = self.now_ms;
         let member = &mut self.classic.members[place];
@@ -266,7 +266,7 @@ impl Simulation {
                 offset: Offset::new(*next),
                 leader_epoch: None,
                 metadata: number.to_string().into(),
-                // The log start, as KafkaJS commits it.
+                // The sentinel for the log start, as KafkaJS commits it.
                 sentinel: (*next == 0).then_some(-2),
             };
             (*partition, committed)
@@ -281,7 +281,7 @@ impl Simulation {
         self.ask_classic(place, question, request);
     }
 
-    /// The process ends as it should.
+    /// Shuts the member down cleanly.
     pub(super) fn leave_classic(&mut self, place: usize) {
         let member = &self.classic.members[place];
         if let Some(id) = member.id.clone() {
@@ -293,7 +293,7 @@ impl Simulation {
         self.crash_classic(place);
     }
 
-    /// An answer has reached a client.
+    /// Handles a response at a client.
     pub(super) fn hear_classic(&mut self, place: usize, said: ClassicSaid) {
         let member = &mut self.classic.members[place];
         if !member.alive || said.connection != member.connection {
@@ -310,7 +310,7 @@ impl Simulation {
             Ok(Answer::Classic(Said::Joined(joined))) => {
                 member.id = Some(joined.member.clone());
                 member.generation = joined.generation;
-                // What it was to divide before it died is not known any more.
+                // A restarted leader no longer knows which partitions it assigned before.
                 member.divided = joined.skip_assignment.then(Vec::new);
                 member.step = Step::Sync(joined);
             }

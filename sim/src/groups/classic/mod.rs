@@ -1,7 +1,8 @@
-//! Classic groups beside the others: their members divide partitions themselves, as Kafka's clients do.
+//! Classic groups, whose members assign the partitions themselves, as Kafka's clients do.
 //!
-//! `check.rs` demands that a generation has one leader and one assignment, that a coordinator never falls behind one that
-//! its members have heard of, and that who is left behind commits nothing. Offsets and reading are checked as with all groups.
+//! `check.rs` checks that a generation has one leader and one assignment, that a coordinator never
+//! regresses below a generation that its members have seen, and that a member of a stale generation
+//! cannot commit. Offsets and reading are checked as for all groups.
 
 mod broker;
 mod chaos;
@@ -18,33 +19,33 @@ pub(super) use self::talk::{ClassicAsked, ClassicSaid};
 use super::simulation::{Event, Group, Simulation};
 use super::topics::Topics;
 
-/// The checks number classic groups from here on.
+/// The first group index that the checks use for classic groups.
 const FIRST_NUMBER: usize = 1_000;
 
-/// What happens to classic members.
+/// Events of classic members.
 #[derive(Debug)]
 pub(super) enum ClassicEvent {
-    /// A member looks what there is to do.
+    /// A member runs its next action.
     Wake(usize),
-    /// A question reaches the broker.
+    /// A request reaches the broker.
     Arrive(Box<ClassicAsked>),
-    /// An answer reaches a member.
+    /// A response reaches a member.
     Hear(usize, Box<ClassicSaid>),
 }
 
-/// Classic groups of a run.
+/// The classic groups of a run.
 #[derive(Debug, Default)]
 pub(super) struct Classic {
     groups: Vec<Group>,
     members: Vec<ClassicMember>,
     open: std::collections::BTreeMap<u64, Open>,
     check: ClassicCheck,
-    /// Counts ids of members, and assignments.
+    /// Counter for member ids and assignments.
     numbers: u64,
 }
 
 impl Simulation {
-    /// Some classic groups of a few members, or none.
+    /// Creates up to two classic groups of a few members each.
     pub(super) fn populate_classic(&mut self, topics: u64) {
         for number in 0..self.rng.below(3) {
             let read = self.rng.within(1, topics);
@@ -72,7 +73,7 @@ impl Simulation {
         }
     }
 
-    /// Every partition has one reader, who is at its end.
+    /// Checks that every partition has one reader, which is at its end.
     pub(super) fn check_classic_end(&mut self) {
         for number in 0..self.classic.groups.len() {
             let key = self.classic.groups[number].key.clone();

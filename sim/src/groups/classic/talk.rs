@@ -1,11 +1,11 @@
-//! What classic members and the broker say to each other.
+//! Messages between classic members and the broker.
 
 use headwater_core::group::classic::{Assigned, GenerationId};
 use headwater_core::group::{Answer, Refusal, Request};
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
-/// What a member asks, as the checks need to know it.
+/// A member's request, as the checks need it.
 #[derive(Clone, Debug)]
 pub(in crate::groups) enum Question {
     Join,
@@ -20,7 +20,7 @@ pub(in crate::groups) enum Question {
     },
 }
 
-/// A question on its way.
+/// A request in flight.
 #[derive(Debug)]
 pub(in crate::groups) struct ClassicAsked {
     pub(super) place: usize,
@@ -29,14 +29,14 @@ pub(in crate::groups) struct ClassicAsked {
     pub(super) request: Request,
 }
 
-/// An answer on its way.
+/// A response in flight.
 #[derive(Debug)]
 pub(in crate::groups) struct ClassicSaid {
     pub(super) connection: u64,
     pub(super) result: Result<Answer, Refusal>,
 }
 
-/// What a leader writes for a member: the number of the whole assignment, and the member's partitions.
+/// Encodes a member's assignment: the number of the whole assignment, and the member's partitions.
 pub(super) fn write_assignment(number: u64, partitions: Vec<PartitionKey>) -> Assigned {
     let mut bytes = number.to_be_bytes().to_vec();
     for partition in &partitions {
@@ -49,7 +49,7 @@ pub(super) fn write_assignment(number: u64, partitions: Vec<PartitionKey>) -> As
     }
 }
 
-/// Reads what [`write_assignment`] gave.
+/// Decodes the output of [`write_assignment`].
 pub(super) fn read_assignment(bytes: &[u8]) -> (u64, Vec<PartitionKey>) {
     let (number, partitions) = bytes.split_at(8);
     let partitions = partitions.chunks(20).map(|partition| {

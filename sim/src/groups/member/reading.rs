@@ -1,4 +1,4 @@
-//! Reading, committing, and taking over assignments.
+//! Reading, committing and applying assignments.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::groups::simulation::Simulation;
 use crate::groups::talk::{Question, Why};
 
 impl Simulation {
-    /// Reads on in every partition.
+    /// Reads further in every partition.
     pub(super) fn process(&mut self, place: usize) {
         let member = &mut self.members[place];
         for (&partition, next) in &mut member.reading {
@@ -21,7 +21,7 @@ impl Simulation {
         }
     }
 
-    /// Commits where it is in some partitions.
+    /// Commits the member's positions in `partitions`.
     pub(super) fn commit(&mut self, place: usize, partitions: &[PartitionKey], why: Why) {
         let places = partitions.iter().filter_map(|partition| {
             let next = self.members[place].reading.get(partition)?;
@@ -31,7 +31,7 @@ impl Simulation {
         self.commit_at(place, places, why);
     }
 
-    /// Sends a commit again that belongs to partitions which others may read by now.
+    /// Resends a commit for partitions that others may be reading by now.
     pub(super) fn commit_late(&mut self, place: usize) {
         let member = &mut self.members[place];
         let assigned = &member.assigned;
@@ -75,7 +75,7 @@ impl Simulation {
         self.ask(place, question, request);
     }
 
-    /// Takes over a new assignment once what it takes away is finished.
+    /// Applies a new assignment once the revoked partitions are finished.
     pub(super) fn take_over(&mut self, place: usize) {
         let due = |(_, _, at_ms): &(Assignment, Turn, u64)| *at_ms <= self.now_ms;
         let Some((assignment, turn, _)) = self.members[place].next.take_if(|next| due(next)) else {
@@ -96,7 +96,8 @@ impl Simulation {
         self.read_assigned(place);
     }
 
-    /// Goes on with what it has, and asks where to begin in what it has not.
+    /// Continues the partitions that it already reads, and fetches the start offsets of the new
+    /// ones.
     pub(super) fn read_assigned(&mut self, place: usize) {
         let member = &self.members[place];
         let (session, group) = (member.session(), member.group);
@@ -153,7 +154,7 @@ impl Simulation {
         let Question::Fetch { epoch } = question else {
             return;
         };
-        // With another assignment since, somebody else may have read on.
+        // If the assignment has changed since the request, another member may have read further.
         if *epoch != self.members[place].epoch {
             return;
         }

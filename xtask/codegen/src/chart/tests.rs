@@ -1,4 +1,4 @@
-//! The chart says the same thing everywhere.
+//! Checks that the chart's files are consistent with each other.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -16,7 +16,7 @@ fn read(path: &str) -> String {
     fs::read_to_string(chart().join(path)).unwrap()
 }
 
-/// Every template, as one text.
+/// Returns all templates concatenated.
 fn templates() -> String {
     let mut text = String::new();
     let mut folders = vec![chart().join("templates")];
@@ -33,7 +33,7 @@ fn templates() -> String {
     text
 }
 
-/// What follows `prefix` in `text`, as far as `allowed` goes.
+/// Returns the run of `allowed` characters after each occurrence of `prefix`.
 fn words(text: &str, prefix: &str, allowed: fn(char) -> bool) -> BTreeSet<String> {
     let found = text.split(prefix).skip(1);
     let word = |rest: &str| rest.chars().take_while(|c| allowed(*c)).collect();
@@ -81,7 +81,7 @@ fn values_yaml_has_a_comment_for_each_value() {
             let block = block.join(" ").replace('`', "");
             block == comment.replace('\n', " ")
         });
-        assert!(agrees, "values.yaml does not say of {path}: {comment}");
+        assert!(agrees, "values.yaml lacks this comment for {path}: {comment}");
     }
 }
 

@@ -1,5 +1,5 @@
-//! The values of the chart and their defaults. What stands here as documentation is what
-//! `values.schema.json` and the table in the chart's README say.
+//! The chart's values and their defaults. The doc comments here become the descriptions in
+//! `values.schema.json` and in the chart's README.
 
 use std::collections::BTreeMap;
 
@@ -7,14 +7,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-/// Something that Kubernetes defines and judges.
+/// An object whose schema Kubernetes defines and validates.
 type Object = Map<String, Value>;
 
-/// A level, or directives. A word that is neither would silence the operator.
+/// Matches a log level or directives. Any other word would silence the operator.
 const LOG_LEVEL: &str =
     "^([Oo]ff|[Ee]rror|[Ww]arn|[Ii]nfo|[Dd]ebug|[Tt]race|OFF|ERROR|WARN|INFO|DEBUG|TRACE|.*=.*)$";
 
-/// A duration as Prometheus writes it, or nothing.
+/// Matches a Prometheus duration or the empty string.
 const INTERVAL: &str = "^([0-9]+(ms|s|m|h))*$";
 
 /// Values of the chart.
@@ -28,7 +28,7 @@ pub(crate) struct Values {
     /// Overrides the prefix of all resource names.
     #[schemars(length(max = 40))]
     fullname_override: String,
-    /// Labels of every resource of the chart.
+    /// Labels added to every resource of the chart.
     common_labels: BTreeMap<String, String>,
     image: Image,
     /// Image pull Secrets of the chart's pods. Brokers use `spec.image.pullSecrets` of their
@@ -36,7 +36,7 @@ pub(crate) struct Values {
     image_pull_secrets: Vec<SecretName>,
     /// Default broker image of new Clusters, as a full reference. Empty: the operator's image.
     broker_image: String,
-    /// Namespaces in which the operator runs Clusters. They must exist. Empty: the release
+    /// Namespaces in which the operator manages Clusters. They must exist. Empty: the release
     /// namespace. Topics are watched in all namespaces.
     #[schemars(
         inner(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")),
@@ -58,7 +58,7 @@ pub(crate) struct Values {
     crds: Crds,
     rbac: Rbac,
     service_account: ServiceAccount,
-    /// CPU and memory of the operator.
+    /// Resource requests and limits of the operator.
     resources: Object,
     /// Node selector of the chart's pods.
     node_selector: BTreeMap<String, String>,
@@ -170,31 +170,31 @@ enum LogFormat {
     Text,
 }
 
-/// Names a Secret.
+/// Reference to a Secret.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SecretName {
-    /// The name.
+    /// Name of the Secret.
     #[schemars(length(min = 1))]
     name: String,
 }
 
-/// A variable, as in a container.
+/// An environment variable, as in a container spec.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct Variable {
-    /// The name.
+    /// Name of the variable.
     #[schemars(length(min = 1))]
     name: String,
-    /// Its value, a string: numbers need quotes.
+    /// Value of the variable. It must be a string, so quote numbers.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     value: String,
-    /// Where its value comes from.
+    /// Source of the variable's value.
     #[serde(default, skip_serializing_if = "Object::is_empty")]
     value_from: Object,
 }
 
-/// The definitions of Cluster and Topic.
+/// The CRDs of Cluster and Topic.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct Crds {
@@ -214,7 +214,7 @@ impl Default for Crds {
     }
 }
 
-/// Rights.
+/// RBAC settings.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct Rbac {
@@ -334,7 +334,7 @@ impl Default for Dashboard {
     }
 }
 
-/// What runs before the release is uninstalled.
+/// The hook that runs before the release is uninstalled.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct UninstallHook {
@@ -349,7 +349,7 @@ impl Default for UninstallHook {
     }
 }
 
-/// What `helm test` does.
+/// Settings of `helm test`.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct Test {

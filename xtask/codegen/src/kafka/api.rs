@@ -1,13 +1,14 @@
-//! The module above those of the APIs: the table of what is served, and what a request and a response can be.
+//! Generates the parent module of the APIs: the table of supported versions and the `Request` and
+//! `Response` enums.
 
 use std::fmt::Write as _;
 
 use super::Api;
 
-/// Stands above enums of the APIs.
+/// Attribute for the enums that have one variant per API.
 const NAMES: &str = "#[expect(missing_docs, reason = \"the names are Kafka's\")]";
 
-/// The code of the module.
+/// Returns the module's source code.
 pub(super) fn module(apis: &[Api]) -> String {
     let each = |line: &dyn Fn(&Api) -> String| apis.iter().map(line).collect::<String>();
     let mut code = String::from(
@@ -42,17 +43,17 @@ pub(super) fn module(apis: &[Api]) -> String {
     });
     let _ = write!(
         code,
-        "/// What clients can ask for, by Kafka's numbers.
+        "/// The supported APIs, with Kafka's key numbers.
         {NAMES}
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
         #[repr(i16)]
         pub enum ApiKey {{ {variants} }}
 
         impl ApiKey {{
-            /// All that are served.
+            /// All supported APIs.
             pub const ALL: [ApiKey; {}] = [{keys}];
 
-            /// The versions that are served.
+            /// Returns the supported versions.
             pub fn versions(self) -> RangeInclusive<i16> {{
                 match self {{ {versions} }}
             }}
@@ -66,8 +67,8 @@ pub(super) fn module(apis: &[Api]) -> String {
     );
 
     for (name, about) in [
-        ("Request", "What a client asks."),
-        ("Response", "What it is answered."),
+        ("Request", "The body of a request."),
+        ("Response", "The body of a response."),
     ] {
         let variants = each(&|api| format!("{0}({0}{name}),", api.name));
         let _ = write!(
@@ -91,7 +92,7 @@ pub(super) fn module(apis: &[Api]) -> String {
         }}
 
         impl Response {{
-            /// The API that it belongs to, and its body.
+            /// Returns the response's API key and body.
             pub(crate) fn body(&mut self) -> (ApiKey, &mut dyn Field) {{
                 match self {{ {fields} }}
             }}

@@ -1,4 +1,4 @@
-//! Kafka's definition of a message, cut down to the versions that are served.
+//! Kafka's definition of a message, reduced to the supported versions.
 
 use std::fs;
 use std::path::Path;
@@ -7,11 +7,11 @@ use anyhow::{Context as _, Error, Result, ensure};
 use serde::Deserialize;
 use serde_json::Value;
 
-/// A request, a response, or what is inside of one.
+/// The definition of a request, a response or an embedded message.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Definition {
-    /// The number of the API, if it belongs to one.
+    /// The API key, if the message belongs to an API.
     #[serde(default)]
     pub(super) api_key: i16,
     pub(super) name: String,
@@ -24,7 +24,7 @@ pub(super) struct Definition {
     pub(super) common_structs: Vec<CommonStruct>,
 }
 
-/// A struct that is defined apart from the fields that hold it.
+/// A struct that is defined separately from the fields that use it.
 #[derive(Deserialize)]
 pub(super) struct CommonStruct {
     pub(super) name: String,
@@ -45,12 +45,12 @@ pub(super) struct Field {
     #[serde(default)]
     default: Value,
     pub(super) about: String,
-    /// Fields of the struct that is its type.
+    /// The nested fields, if the field's type is a struct.
     #[serde(default)]
     pub(super) fields: Vec<Field>,
 }
 
-/// A range of versions; it is empty if the first is above the last.
+/// An inclusive range of versions. Empty if `first` is greater than `last`.
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) struct Versions {
@@ -59,17 +59,17 @@ pub(super) struct Versions {
 }
 
 impl Definition {
-    /// Reads a definition and leaves out what none of the served versions has.
+    /// Reads a definition and drops the fields that no supported version has.
     pub(super) fn read(path: &Path, served: Versions) -> Result<Definition> {
         let text = fs::read_to_string(path)?;
-        // Their JSON has comments, each on a line of its own.
+        // Kafka's JSON has comments, each on its own line.
         let lines = text
             .lines()
             .filter(|line| !line.trim_start().starts_with("//"));
         let mut definition: Definition = serde_json::from_str(&lines.collect::<String>())?;
         ensure!(
             definition.valid_versions.and(served) == served,
-            "Kafka does not define all versions that are served"
+            "Kafka does not define all supported versions"
         );
         keep(&mut definition.fields, served);
         for common in &mut definition.common_structs {
@@ -98,7 +98,8 @@ fn has_kind(fields: &[Field], kind: &str) -> bool {
     fields.iter().any(has)
 }
 
-/// Keeps the fields that exist in some of the versions, and of their own versions those.
+/// Retains the fields that exist in a supported version, and narrows their ranges to the supported
+/// ones.
 fn keep(fields: &mut Vec<Field>, served: Versions) {
     fields.retain(|field| !field.versions.and(served).is_empty());
     for field in fields {
@@ -109,7 +110,7 @@ fn keep(fields: &mut Vec<Field>, served: Versions) {
 }
 
 impl Field {
-    /// Its default, if that is not what Rust takes for the type.
+    /// Returns the field's default if it differs from the Rust type's default.
     pub(super) fn default(&self) -> Option<String> {
         let text = match &self.default {
             Value::String(text) => text.clone(),
@@ -122,7 +123,7 @@ impl Field {
 }
 
 impl Versions {
-    /// The versions that both have.
+    /// Returns the intersection of two ranges.
     pub(super) fn and(self, other: Versions) -> Versions {
         Versions {
             first: self.first.max(other.first),
@@ -144,7 +145,7 @@ impl Default for Versions {
 impl TryFrom<String> for Versions {
     type Error = Error;
 
-    /// Reads `none`, `3`, `3-5` or `3+`.
+    /// Parses `none`, `3`, `3-5` or `3+`.
     fn try_from(text: String) -> Result<Versions> {
         if text == "none" {
             return Ok(Versions::default());

@@ -1,4 +1,4 @@
-//! A module with a message, or with the request and the response of an API.
+//! Generates the module for one message, or for an API's request and response.
 
 use std::fmt::Write as _;
 
@@ -7,7 +7,7 @@ use anyhow::{Result, bail};
 use super::definition::{Definition, Field, Versions};
 use super::{comment, snake_case};
 
-/// The code of a module.
+/// Returns the module's source code.
 pub(super) fn module(versions: Versions, definitions: &[&Definition]) -> Result<String> {
     let mut structs = String::new();
     let mut names = Vec::new();
@@ -45,7 +45,7 @@ pub(super) fn module(versions: Versions, definitions: &[&Definition]) -> Result<
     Ok(code + &structs)
 }
 
-/// A struct, and behind it those that its fields hold. It exists in the versions `present`.
+/// Writes a struct that exists in the versions `present`, followed by the structs of its fields.
 fn structure(
     code: &mut String,
     name: &str,
@@ -97,7 +97,7 @@ fn defaults(code: &mut String, name: &str, fields: &[Field]) -> Result<()> {
     Ok(())
 }
 
-/// The function that passes the fields by, each in its versions.
+/// Writes the `Field` impl, which visits each field in the versions that have it.
 fn carry(code: &mut String, name: &str, fields: &[Field], present: Versions) -> Result<()> {
     let mut body = String::new();
     let mut open = None;
@@ -153,7 +153,7 @@ fn tags(code: &mut String, fields: &[Field]) -> Result<()> {
     Ok(())
 }
 
-/// When a field is there, if it is not in all versions of its struct.
+/// Returns the version check for a field, or `None` if it exists in all versions of its struct.
 fn condition(versions: Versions, present: Versions) -> Option<String> {
     let Versions { first, last } = versions;
     match (first == present.first, last == present.last) {
@@ -198,7 +198,7 @@ fn rust_type(field: &Field) -> Result<String> {
     Ok(rust_type)
 }
 
-/// The type of a field, or that of its elements if it is a list.
+/// Returns the type of a field, or its element type if it is an array.
 fn element(field: &Field) -> &str {
     field.kind.strip_prefix("[]").unwrap_or(&field.kind)
 }

@@ -5,27 +5,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Division, Shared};
 use crate::ids::PartitionIdx;
 
-/// Partitions on their way to members.
+/// An assignment under construction.
 struct Shares<'t> {
     topics: &'t [Shared],
-    /// By member.
+    /// Keyed by member index.
     shares: BTreeMap<usize, Share>,
-    /// Each member behind the number of its partitions, so that the first has the fewest.
+    /// `(load, member)` pairs, least loaded first.
     by_load: BTreeSet<(usize, usize)>,
 }
 
-/// What one member gets.
+/// The partitions assigned to one member.
 #[derive(Default)]
 struct Share {
-    /// How many partitions.
+    /// Number of partitions.
     load: usize,
-    /// Partitions by topic, both by number. No topic stands here without one.
+    /// Partition indexes by topic index. No list is empty.
     partitions: BTreeMap<usize, Vec<u32>>,
 }
 
-/// Leaves partitions where they are, gives free ones to who has the fewest, and then moves single ones
-/// from who has the most for as long as that makes the group more even. So a division that is as
-/// even as it can be is left alone.
+/// Keeps current owners and gives unowned partitions to the least loaded subscriber. Then moves
+/// single partitions off the most loaded members while that improves the balance. An assignment
+/// that is already balanced does not change.
 pub(super) fn divide(topics: &[Shared], present: &Division) -> Division {
     let mut shares = Shares::new(topics);
     let mut free = Vec::new();
@@ -69,12 +69,12 @@ impl Shares<'_> {
     }
 
     fn take(&mut self, member: usize, topic: usize) -> u32 {
-        let share = self.shares.get_mut(&member).expect("a member has a share");
+        let share = self.shares.get_mut(&member).expect("every member has an entry");
         let partitions = share
             .partitions
             .get_mut(&topic)
-            .expect("the topic is in it");
-        let partition = partitions.pop().expect("no topic stands there without one");
+            .expect("the member owns a partition of the topic");
+        let partition = partitions.pop().expect("partition lists are never empty");
         if partitions.is_empty() {
             share.partitions.remove(&topic);
         }
@@ -84,7 +84,7 @@ impl Shares<'_> {
         partition
     }
 
-    /// Who subscribes to the topic and has the fewest partitions, and how many those are.
+    /// Returns `(load, member)` for the topic's least loaded subscriber.
     fn least_loaded(&self, topic: usize) -> (usize, usize) {
         let members = self
             .topics
@@ -92,11 +92,11 @@ impl Shares<'_> {
             .map_or(&[][..], |topic| &topic.members);
         let mut subscribed = self.by_load.iter();
         let found = subscribed.find(|(_, member)| members.binary_search(member).is_ok());
-        *found.expect("somebody subscribes")
+        *found.expect("a topic has at least one subscriber")
     }
 
-    /// Moves one partition from the member with the most to one that then still has fewer. False if
-    /// nobody has one to give.
+    /// Moves one partition from the most loaded member possible to a subscriber with at least two
+    /// fewer. Returns `false` if there is no such move.
     fn move_one(&mut self) -> bool {
         let least = self.by_load.first().map_or(0, |(load, _)| *load);
         let candidates = self
@@ -126,7 +126,7 @@ impl Shares<'_> {
                 let topic = self
                     .topics
                     .get(topic)
-                    .expect("shares name topics by number")
+                    .expect("topic indexes are valid")
                     .topic;
                 let keys = partitions
                     .iter()

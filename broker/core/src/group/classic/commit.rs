@@ -1,4 +1,4 @@
-//! Commits of classic members.
+//! Offset commits by members of classic groups.
 
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
@@ -12,8 +12,8 @@ use crate::group::offsets::Committer;
 use crate::group::state::CommittedOffset;
 
 impl Coordinator {
-    /// Takes the word of any member of the present generation. Who has joined the next one has nothing to commit before it
-    /// has an assignment.
+    /// Accepts a commit from any member of the current generation, except between the end of the
+    /// join phase and the leader's assignment.
     pub(super) fn commit_classic(
         &mut self,
         key: &GroupKey,

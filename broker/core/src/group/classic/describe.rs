@@ -1,4 +1,4 @@
-//! Classic groups for those who look at them.
+//! Descriptions of classic groups.
 
 use super::group::{ClassicGroup, Phase};
 use crate::group::description::{
@@ -6,7 +6,7 @@ use crate::group::description::{
 };
 
 impl ClassicGroup {
-    /// `summary` is that of a group without members.
+    /// Adds the classic state to `summary`, which describes the group as if it had no members.
     pub(in crate::group) fn summary(&self, summary: GroupSummary) -> GroupSummary {
         let state = match self.phase {
             _ if self.members.is_empty() => return summary,

@@ -1,4 +1,4 @@
-//! What members of classic groups ask, and what they are told.
+//! Requests and responses of the classic group protocol.
 
 use bytes::Bytes;
 use headwater_log::PartitionKey;
@@ -8,7 +8,7 @@ use crate::group::key::{GroupEpoch, InstanceId, MemberId};
 use crate::group::state::{Client, CommittedOffset};
 use crate::group::subscription::Subscription;
 
-/// The number of a generation as Kafka's clients have it: the lower 31 bits of the group's epoch. They only compare it.
+/// Kafka's generation id: the lower 31 bits of the group epoch. Clients only compare it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct GenerationId(pub i32);
 
@@ -18,28 +18,26 @@ impl From<GroupEpoch> for GenerationId {
     }
 }
 
-/// What a member of a classic group asks.
+/// A request from a member of a classic group.
 #[derive(Clone, Debug)]
 pub enum Request {
-    /// Join the group, or join it again. Answered with [`Answer::Joined`] once all others have joined too, which may
-    /// take minutes.
+    /// Joins or rejoins the group. The [`Answer::Joined`] response is sent once all members have
+    /// joined, which may take minutes.
     Join {
-        /// What the member says.
         join: Box<Join>,
-        /// The id that it gets if it needs one: nobody has ever had it.
+        /// A never-used id, assigned to the member if it needs one.
         new_id: MemberId,
     },
-    /// Get an assignment, or give all members theirs. Answered with [`Answer::Synced`] once the leader has done so.
+    /// Fetches the member's assignment. The leader also submits all assignments. The
+    /// [`Answer::Synced`] response is sent once the leader has done so.
     Sync(Box<Sync>),
-    /// A sign of life. Answered with [`Answer::Done`].
+    /// The response is [`Answer::Done`].
     Heartbeat(Caller),
-    /// Some members leave. Answered with [`Answer::Left`].
+    /// Removes members from the group. The response is [`Answer::Left`].
     Leave(Vec<Leaver>),
-    /// Commit offsets. Answered with [`Answer::Committed`].
+    /// Commits offsets. The response is [`Answer::Committed`].
     Commit {
-        /// Who has read that far.
         by: Caller,
-        /// Where the group is.
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     },
 }
@@ -47,139 +45,127 @@ pub enum Request {
 /// See [`Request::Join`].
 #[derive(Clone, Debug)]
 pub struct Join {
-    /// Its id, if it was given one.
+    /// `None` until the coordinator has assigned an id.
     pub member: Option<MemberId>,
-    /// Its static name. Who had it before is replaced, and this member has its assignment at once.
+    /// Instance id of a static member. The member replaces the previous holder of the id and
+    /// inherits its assignment immediately.
     pub instance: Option<InstanceId>,
-    /// For those who look at the group.
+    /// Used only to describe the group.
     pub client: Client,
-    /// It is removed when it gave no sign of life for so long.
+    /// The member is removed after this long without a heartbeat.
     pub session_timeout_ms: u32,
-    /// It is removed when it does not join again within so long of being asked to.
+    /// The member is removed if it does not rejoin within this time after a rebalance starts.
     pub rebalance_timeout_ms: u32,
-    /// What sort of members they are: `consumer`, `connect`.
+    /// For example `consumer` or `connect`.
     pub protocol_type: String,
-    /// The ways of dividing that it knows, the best first.
+    /// Supported assignment protocols, in order of preference.
     pub protocols: Vec<Protocol>,
-    /// The topics that its metadata names, as far as somebody could read it.
+    /// The topics in the member's metadata, as far as it could be decoded.
     pub subscription: Subscription,
-    /// A new member without a static name is first given an id, and joins again with it: then none is left behind by a
-    /// client that does not hear its first answer.
+    /// A new dynamic member first receives an id and must rejoin with it. A client that misses its
+    /// first response thus leaves no orphaned member behind.
     pub id_first: bool,
-    /// It understands [`Joined::skip_assignment`].
+    /// Whether the client understands [`Joined::skip_assignment`].
     pub can_skip_assignment: bool,
 }
 
-/// A way of dividing partitions.
+/// An assignment protocol that a member supports.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Protocol {
-    /// Its name.
     pub name: String,
-    /// What the leader has to know of the member.
+    /// Opaque member metadata for the leader.
     pub metadata: Bytes,
 }
 
-/// A member that speaks.
+/// Identifies the member that sends a request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Caller {
-    /// Its id.
     pub member: MemberId,
-    /// Its static name.
+    /// Set for static members.
     pub instance: Option<InstanceId>,
-    /// The generation that it joined last.
+    /// The generation that the member last joined.
     pub generation: GenerationId,
 }
 
 /// See [`Request::Sync`].
 #[derive(Clone, Debug)]
 pub struct Sync {
-    /// Who asks.
     pub by: Caller,
-    /// What it believes that [`Joined::protocol_type`] was.
+    /// The [`Joined::protocol_type`] that the member expects.
     pub protocol_type: Option<String>,
-    /// What it believes that [`Joined::protocol`] was.
+    /// The [`Joined::protocol`] that the member expects.
     pub protocol: Option<String>,
-    /// Of the leader: what each member gets.
+    /// The assignments of all members. Only the leader sets this.
     pub assignments: Vec<(MemberId, Assigned)>,
 }
 
-/// What a member gets.
+/// The assignment of one member.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Assigned {
-    /// As the leader has written it.
+    /// Opaque bytes from the leader.
     pub bytes: Bytes,
-    /// The partitions that it names, as far as somebody could read it.
+    /// The partitions in `bytes`, as far as they could be decoded.
     pub partitions: Vec<PartitionKey>,
 }
 
-/// A member that leaves.
+/// Identifies a member to remove from the group.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Leaver {
-    /// It says so itself.
+    /// The member itself is leaving.
     Member {
-        /// Its id.
         id: MemberId,
-        /// Its static name.
+        /// Set for static members.
         instance: Option<InstanceId>,
     },
-    /// Whoever has this static name: somebody else removes it.
+    /// Another client removes the static member with this instance id.
     Instance(InstanceId),
 }
 
-/// What members of classic groups are told.
+/// A response to a member of a classic group.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer {
-    /// The member has an id now. It joins again with it.
+    /// The member must rejoin with this id.
     IdGiven(MemberId),
-    /// The member is in the group.
     Joined(Box<Joined>),
-    /// The member's assignment.
     Synced(Synced),
-    /// It is done.
     Done,
-    /// One result for each member that leaves, in the order of the request.
+    /// One result per leaving member, in request order.
     Left(Vec<Result<(), Refusal>>),
-    /// One result for each partition of the request, in its order.
+    /// One result per partition, in request order.
     Committed(Vec<Result<(), Refusal>>),
 }
 
-/// A member has joined a generation.
+/// The response to a successful join.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Joined {
-    /// Its id.
     pub member: MemberId,
-    /// The generation.
     pub generation: GenerationId,
-    /// What sort of members they are.
     pub protocol_type: String,
-    /// How partitions are divided.
+    /// The selected assignment protocol.
     pub protocol: String,
-    /// Who divides them.
     pub leader: MemberId,
-    /// Everything is divided already: the member leads the group, but must not divide again.
+    /// The assignment already exists, so the leader must not compute a new one.
     pub skip_assignment: bool,
-    /// For the leader: all members.
+    /// All members. Empty unless the recipient is the leader.
     pub members: Vec<JoinedMember>,
 }
 
 /// A member as the leader sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct JoinedMember {
-    /// Its id.
     pub id: MemberId,
-    /// Its static name.
+    /// Set for static members.
     pub instance: Option<InstanceId>,
-    /// What it said for the protocol.
+    /// The member's metadata for the selected protocol.
     pub metadata: Bytes,
 }
 
-/// A member has its assignment.
+/// The response to a successful sync.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Synced {
-    /// What sort of members they are.
     pub protocol_type: String,
-    /// How partitions were divided.
+    /// The selected assignment protocol.
     pub protocol: String,
-    /// As the leader has written it.
+    /// Opaque bytes from the leader.
     pub assignment: Bytes,
 }

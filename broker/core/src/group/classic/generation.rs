@@ -1,4 +1,5 @@
-//! What is written of a generation, all at once: nobody may find half of one.
+//! The persisted state of a generation. It is written as one record, so a replay never sees part of
+//! it.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use crate::group::key::{GroupEpoch, InstanceId, MemberId};
 use crate::group::state::Client;
 use crate::group::subscription::Subscription;
 
-/// A generation whose partitions are divided.
+/// A generation whose partitions are assigned.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::group) struct Generation {
     pub(in crate::group) epoch: GroupEpoch,
@@ -20,16 +21,15 @@ pub(in crate::group) struct Generation {
     pub(in crate::group) members: BTreeMap<MemberId, Share>,
 }
 
-/// A member of it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::group) struct Share {
     pub(in crate::group) profile: Profile,
-    /// What it said for the generation's protocol.
+    /// The member's metadata for the generation's protocol.
     pub(in crate::group) metadata: Bytes,
     pub(in crate::group) assigned: Assigned,
 }
 
-/// What a member says of itself, whatever the protocol.
+/// The protocol-independent properties of a member.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::group) struct Profile {
     pub(in crate::group) instance: Option<InstanceId>,
@@ -39,11 +39,11 @@ pub(in crate::group) struct Profile {
     pub(in crate::group) subscription: Subscription,
 }
 
-/// What a member takes at most in memory, beside its texts and bytes.
+/// Upper bound on a member's memory use, excluding its strings and byte buffers.
 const MEMBER_BYTES: usize = 512;
 
 impl Generation {
-    /// About what it takes in memory. Written down it takes less.
+    /// Approximate memory use. The encoded form is smaller.
     pub(in crate::group) fn bytes(&self) -> usize {
         let members = self.members.values();
         let members = members
@@ -53,7 +53,7 @@ impl Generation {
 }
 
 impl Profile {
-    /// About what a member takes in memory, but for its metadata and its assignment.
+    /// Approximate memory use of a member, excluding its metadata and assignment.
     pub(super) fn bytes(&self) -> usize {
         let instance = self.instance.as_ref();
         let instance = instance.map_or(0, |instance| instance.as_str().len());
@@ -63,7 +63,7 @@ impl Profile {
 }
 
 impl Assigned {
-    /// Its bytes, and those of the partitions beside them.
+    /// Size of the opaque bytes plus the decoded partitions.
     pub(super) fn size(&self) -> usize {
         self.bytes.len() + self.partitions.len() * size_of::<PartitionKey>()
     }

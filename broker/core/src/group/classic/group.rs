@@ -1,4 +1,4 @@
-//! A classic group with members: who is there, and what it waits for.
+//! The state of a non-empty classic group: its members and its rebalance phase.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,19 +10,20 @@ use crate::group::key::{GroupEpoch, InstanceId, MemberId};
 use crate::names::TopicName;
 use crate::replica::Ticket;
 
-/// What a group waits for.
+/// The rebalance phase of a group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(in crate::group) enum Phase {
-    /// For its members to join. Times are by the monotonic clock.
+    /// Waiting for members to join. Times are monotonic.
     Preparing {
-        /// Who is not there then is left behind.
+        /// Deadline of the join phase. Members that have not joined by then are left out.
         until_ms: u64,
-        /// Of the first meeting, which waits for members that nobody knows yet: it lasts no longer, however many come.
+        /// Set only in the initial rebalance, in which each new member extends `until_ms`: the
+        /// limit of those extensions.
         first_until_ms: Option<u64>,
     },
-    /// For the leader to divide the partitions.
+    /// Waiting for the leader's assignment.
     Completing,
-    /// For nothing.
+    /// No rebalance is in progress.
     #[default]
     Stable,
 }
@@ -31,39 +32,38 @@ pub(in crate::group) enum Phase {
 #[derive(Debug, Default)]
 pub(in crate::group) struct ClassicGroup {
     pub(super) phase: Phase,
-    /// The generation that has begun last.
+    /// Epoch of the latest generation.
     pub(super) epoch: GroupEpoch,
     pub(super) protocol_type: String,
-    /// How that generation divides partitions.
+    /// Assignment protocol of the latest generation.
     pub(super) protocol: String,
     pub(super) leader: Option<MemberId>,
     pub(in crate::group) members: BTreeMap<MemberId, Member>,
-    /// Ids that were given to members who have not joined with them yet, and until when they may, by the monotonic clock.
+    /// Ids issued to members that have not yet joined with them, and their monotonic expiry times.
     pub(super) named: BTreeMap<MemberId, u64>,
-    /// What the coordinator has counted for it.
+    /// The memory that the coordinator has accounted to this group.
     pub(super) counted_bytes: usize,
 }
 
-/// A member.
 #[derive(Debug)]
 pub(in crate::group) struct Member {
     pub(super) profile: Profile,
     pub(super) protocols: Vec<Protocol>,
     pub(super) assigned: Assigned,
-    /// The join or sync that it waits for.
+    /// The member's pending join or sync request.
     pub(super) waiting: Option<Ticket>,
-    /// Its client has heard its id.
+    /// Whether the id has been sent to the client.
     pub(super) knows_its_id: bool,
-    /// When it gave the last sign of life, by the monotonic clock.
+    /// Monotonic time of the last heartbeat or other request.
     pub(super) heard_ms: u64,
-    /// It goes then, however alive it is, by the monotonic clock: it has not asked for its assignment, or nobody has heard
-    /// its id.
+    /// Monotonic time at which the member is removed despite heartbeats, because it has not synced
+    /// or never received its id.
     pub(super) tolerated_until_ms: Option<u64>,
 }
 
-/// Nobody can join again in less, in milliseconds.
+/// Lower bound on the rebalance timeout. No member can rejoin faster.
 const REBALANCE_TIMEOUT_LEAST_MS: u32 = 1_000;
-/// What an id that was given takes in memory.
+/// Memory use of a pending member id.
 const NAMED_BYTES: usize = 160;
 
 impl Member {
@@ -79,7 +79,7 @@ impl Member {
         }
     }
 
-    /// Takes over what it says now.
+    /// Updates the member from a new join request.
     pub(super) fn update(&mut self, join: Join, now_ms: u64) {
         // As in Kafka, a static member stays static if it joins again without its instance id.
         let instance = self.profile.instance.take();
@@ -93,15 +93,16 @@ impl Member {
         self.protocols.iter().any(|known| known.name == protocol)
     }
 
-    /// What it said for a protocol.
+    /// Returns the member's metadata for `protocol`.
     pub(super) fn metadata(&self, protocol: &str) -> Bytes {
         let mut known = self.protocols.iter();
         let known = known.find(|known| known.name == protocol);
         known.map_or_else(Bytes::new, |known| known.metadata.clone())
     }
 
-    /// When it counts as gone if nothing is heard of it until then. Nobody has heard signs of life before `heard_from_ms`.
-    /// Who waits for an answer is there: its connection is.
+    /// Returns when the member expires unless it sends a heartbeat. The session timeout starts no
+    /// earlier than `sessions_start_ms`. A member with a pending request does not expire, because
+    /// its connection is alive.
     pub(super) fn gone_ms(&self, heard_from_ms: u64) -> Option<u64> {
         if self.waiting.is_some() {
             return None;
@@ -111,14 +112,14 @@ impl Member {
         Some(silent_ms.min(self.tolerated_until_ms.unwrap_or(u64::MAX)))
     }
 
-    /// About what it has to say for one protocol, in bytes.
+    /// Approximate size of the profile plus the largest protocol metadata.
     pub(super) fn metadata_bytes(&self) -> usize {
         let protocols = self.protocols.iter();
         let longest = protocols.map(|known| known.metadata.len()).max();
         self.profile.bytes() + longest.unwrap_or_default()
     }
 
-    /// About what it takes in memory.
+    /// Approximate memory use.
     pub(super) fn bytes(&self) -> usize {
         let protocols = self.protocols.iter();
         let protocols = protocols.map(|known| known.name.len() + known.metadata.len());
@@ -137,8 +138,9 @@ fn profile(join: &Join) -> Profile {
 }
 
 impl ClassicGroup {
-    /// Goes on with what is written. `epoch` is the group's: if it is behind the generation's, a later one has begun, and
-    /// nobody knows what became of it.
+    /// Restores a group from its persisted generation. If the group's `epoch` differs from the
+    /// generation's, a later generation had begun and its outcome is unknown, so a rebalance
+    /// starts.
     pub(in crate::group) fn restored(
         written: &Generation,
         epoch: GroupEpoch,
@@ -178,7 +180,7 @@ impl ClassicGroup {
         group
     }
 
-    /// What is to be written of the present generation.
+    /// Returns the current generation in its persistent form.
     pub(super) fn generation(&self) -> Generation {
         let share = |(id, member): (&MemberId, &Member)| {
             let share = Share {
@@ -205,19 +207,19 @@ impl ClassicGroup {
         self.leader.as_ref() == Some(id)
     }
 
-    /// Nothing is left of it.
+    /// Whether the group has neither members nor pending members.
     pub(super) fn is_gone(&self) -> bool {
         self.members.is_empty() && self.named.is_empty()
     }
 
-    /// The member with a static name.
+    /// Returns the static member with this instance id.
     pub(super) fn instance(&self, instance: &InstanceId) -> Option<&MemberId> {
         let named = |member: &Member| member.profile.instance.as_ref() == Some(instance);
         let mut members = self.members.iter();
         members.find(|(_, member)| named(member)).map(|(id, _)| id)
     }
 
-    /// Whether somebody who knows `protocols` has one in common with all members but `except`.
+    /// Whether one of `protocols` is supported by all members other than `except`.
     pub(super) fn has_common(&self, protocols: &[Protocol], except: Option<&MemberId>) -> bool {
         let others = self.members.iter().filter(|(id, _)| Some(*id) != except);
         let mut protocols = protocols.iter();
@@ -228,7 +230,8 @@ impl ClassicGroup {
         })
     }
 
-    /// The protocol that most members like best, of those that all know; of several the first by name.
+    /// Selects the protocol that most members prefer among those that all support. Ties are broken
+    /// by name.
     pub(super) fn elected_protocol(&self) -> String {
         let Some(first) = self.members.values().next() else {
             return String::new();
@@ -244,11 +247,12 @@ impl ClassicGroup {
             }
         }
         let most = votes.into_iter().rev().max_by_key(|(_, count)| *count);
-        let (name, _) = most.expect("who joins has a protocol in common with all");
+        let (name, _) = most.expect("members share at least one protocol");
         name.clone()
     }
 
-    /// Lets a member lead that is there: the same as before, if it is. `false` if nobody is there.
+    /// Elects a leader among the members that have joined, preferring the previous one. Returns
+    /// `false` if none has joined.
     pub(super) fn elect_leader(&mut self) -> bool {
         let members = self.members.iter();
         let mut there = members.filter(|(_, member)| member.waiting.is_some());
@@ -258,7 +262,7 @@ impl ClassicGroup {
         self.leader.is_some()
     }
 
-    /// How long members are waited for: as long as the slowest may take, and a moment at least.
+    /// Returns the largest rebalance timeout of any member, subject to a lower bound.
     pub(super) fn rebalance_timeout_ms(&self) -> u64 {
         let members = self.members.values();
         let timeouts = members.map(|member| member.profile.rebalance_timeout_ms);
@@ -269,13 +273,13 @@ impl ClassicGroup {
             .into()
     }
 
-    /// About what its members but `except` have to say for one protocol, in bytes.
+    /// Approximate metadata size for one protocol, summed over all members other than `except`.
     pub(super) fn metadata_bytes(&self, except: Option<&MemberId>) -> usize {
         let members = self.members.iter().filter(|(id, _)| Some(*id) != except);
         members.map(|(_, member)| member.metadata_bytes()).sum()
     }
 
-    /// When something may next have to be done because time passes.
+    /// Returns the group's earliest deadline.
     pub(in crate::group) fn due_ms(&self, heard_from_ms: u64) -> u64 {
         let members = self.members.values();
         let gone = members.filter_map(|member| member.gone_ms(heard_from_ms));
@@ -287,7 +291,7 @@ impl ClassicGroup {
         due.min().unwrap_or(u64::MAX)
     }
 
-    /// What a member is told that is in the present generation.
+    /// Builds the join response for a member of the current generation.
     pub(super) fn joined(&self, id: &MemberId) -> Joined {
         Joined {
             member: id.clone(),
@@ -312,7 +316,7 @@ impl ClassicGroup {
         members.collect()
     }
 
-    /// What a member is told that has its assignment.
+    /// Builds the sync response for an assignment.
     pub(super) fn synced(&self, assigned: &Assigned) -> Synced {
         Synced {
             protocol_type: self.protocol_type.clone(),
@@ -321,7 +325,6 @@ impl ClassicGroup {
         }
     }
 
-    /// The topics that its members subscribe to.
     pub(in crate::group) fn subscribed(&self) -> BTreeSet<&TopicName> {
         let members = self.members.values();
         members
@@ -329,7 +332,7 @@ impl ClassicGroup {
             .collect()
     }
 
-    /// About what it takes in memory.
+    /// Approximate memory use.
     pub(super) fn bytes(&self) -> usize {
         let members = self.members.values().map(Member::bytes).sum::<usize>();
         members + self.named.len() * NAMED_BYTES

@@ -6,11 +6,11 @@ use super::group::ClassicGroup;
 use crate::group::key::{GroupKey, MemberId};
 use crate::replica::Ticket;
 
-/// Classic groups by key. One without members is not here: nothing goes on in it.
+/// Classic groups by key. Groups without members or pending members are not stored.
 #[derive(Debug, Default)]
 pub(in crate::group) struct ClassicGroups {
     groups: BTreeMap<GroupKey, ClassicGroup>,
-    /// Who waits for an answer, by the number of the ticket.
+    /// Members with a pending join or sync, by ticket number.
     waiting: BTreeMap<u64, (GroupKey, MemberId)>,
     bytes: usize,
 }
@@ -24,7 +24,8 @@ impl ClassicGroups {
         self.groups.get_mut(key)
     }
 
-    /// Takes a group out to change it; [`ClassicGroups::put`] has to follow.
+    /// Removes a group in order to modify it. The caller must return it with
+    /// [`ClassicGroups::put`].
     pub(super) fn take(&mut self, key: &GroupKey) -> ClassicGroup {
         self.groups.remove(key).unwrap_or_default()
     }
@@ -37,34 +38,34 @@ impl ClassicGroups {
         }
     }
 
-    /// A group without members is no classic one any more: ids that were given for it are void.
+    /// Drops the classic state of a group without members, which invalidates its pending member
+    /// ids.
     pub(in crate::group) fn forget(&mut self, key: &GroupKey) {
         if let Some(group) = self.groups.remove(key) {
             self.bytes -= group.counted_bytes;
         }
     }
 
-    /// How many members a group has.
     pub(in crate::group) fn members(&self, key: &GroupKey) -> usize {
         self.groups.get(key).map_or(0, |group| group.members.len())
     }
 
-    /// A member waits for an answer.
+    /// Registers a member's pending request.
     pub(super) fn wait(&mut self, ticket: Ticket, key: &GroupKey, member: &MemberId) {
         self.waiting.insert(ticket.0, (key.clone(), member.clone()));
     }
 
-    /// Whoever had the ticket does not wait any more.
+    /// Unregisters a pending request and returns its group and member.
     pub(super) fn end_waiting(&mut self, ticket: Ticket) -> Option<(GroupKey, MemberId)> {
         self.waiting.remove(&ticket.0)
     }
 
-    /// Everybody who waits.
+    /// Returns the tickets of all pending requests.
     pub(in crate::group) fn waiting(&self) -> impl Iterator<Item = Ticket> {
         self.waiting.keys().copied().map(Ticket)
     }
 
-    /// About what all of this takes in memory.
+    /// Approximate memory use of all classic groups.
     pub(in crate::group) fn bytes(&self) -> usize {
         self.bytes
     }

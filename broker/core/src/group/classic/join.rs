@@ -13,18 +13,16 @@ use crate::group::members::check_timeout;
 use crate::group::state::{Change, GroupKind};
 use crate::replica::Ticket;
 
-/// Who joins, as the group knows it.
+/// How a joining member relates to the group.
 enum Who {
-    /// Nobody that it knows.
     New,
-    /// A member.
     Known(MemberId),
-    /// A member with this id had the static name.
+    /// Replaces this static member, which has the same instance id.
     InPlaceOf(MemberId),
 }
 
 impl Coordinator {
-    /// Lets a member join. Without an answer it waits for the others.
+    /// Handles a join. Returns `None` if the response must wait for the other members.
     pub(super) fn join_classic(
         &mut self,
         key: &GroupKey,
@@ -48,7 +46,7 @@ impl Coordinator {
         answer
     }
 
-    /// Makes the group, or makes it a classic one if it has no members.
+    /// Creates a classic group, or converts an empty group into one.
     fn make_classic(&mut self, key: &GroupKey, join: &Join) -> Result<(), Refusal> {
         let known = self.groups.get(key);
         if known.is_some_and(|group| !group.members.is_empty()) {
@@ -103,16 +101,16 @@ impl Coordinator {
                 self.enter(key, group, id, join, ticket);
             }
             Who::Known(id) => {
-                let member = group.members.get(&id).expect("it is known");
+                let member = group.members.get(&id).expect("the member exists");
                 let is_alike = member.protocols == join.protocols;
                 let has_missed_answer = match group.phase {
                     Phase::Preparing { .. } => false,
                     Phase::Completing => is_alike,
-                    // A leader joins again to divide anew: topics have changed.
+                    // A leader rejoins to trigger a new assignment, because topics have changed.
                     Phase::Stable => is_alike && !group.leads(&id),
                 };
                 if has_missed_answer {
-                    let member = group.members.get_mut(&id).expect("it is known");
+                    let member = group.members.get_mut(&id).expect("the member exists");
                     member.heard_ms = self.context.now.monotonic_ms;
                     return Ok(Some(Answer::Joined(Box::new(group.joined(&id)))));
                 }
@@ -124,7 +122,8 @@ impl Coordinator {
         Ok(None)
     }
 
-    /// Refuses who says more than fits beside the others.
+    /// Rejects a member whose metadata would exceed the group's size limit or the coordinator's
+    /// memory limit.
     fn check_size(
         &self,
         group: &ClassicGroup,
@@ -144,7 +143,7 @@ impl Coordinator {
         }
     }
 
-    /// A new member waits for the others.
+    /// Adds a new member, which then waits for the join phase to complete.
     fn enter(
         &mut self,
         key: &GroupKey,
@@ -173,7 +172,7 @@ impl Coordinator {
             first_until_ms: Some(first_until_ms),
         } = &mut group.phase
         {
-            // Where one has come, others may follow.
+            // Extend the initial delay, since more members are likely to follow.
             *until_ms = (now_ms + delay_ms).min(*first_until_ms);
         } else {
             self.call_together(key, group);
@@ -190,14 +189,14 @@ impl Coordinator {
         ticket: Ticket,
     ) {
         let now_ms = self.context.now.monotonic_ms;
-        let member = group.members.get_mut(&id).expect("it is known");
+        let member = group.members.get_mut(&id).expect("the member exists");
         member.update(join, now_ms);
         self.call_together(key, group);
         self.wait(key, group, &id, ticket);
     }
 
-    /// A member takes over from the one that had its static name: with its assignment, and without disturbing the others if
-    /// it wants the same.
+    /// Replaces the static member with the same instance id. The new member inherits the
+    /// assignment, and no rebalance starts if its subscription and the protocol are unchanged.
     fn replace(
         &mut self,
         key: &GroupKey,
@@ -209,9 +208,9 @@ impl Coordinator {
     ) -> Option<Answer> {
         let now_ms = self.context.now.monotonic_ms;
         let can_skip_assignment = join.can_skip_assignment;
-        let mut member = group.members.remove(&old).expect("it is known");
+        let mut member = group.members.remove(&old).expect("the member exists");
         if let Some(waiting) = member.waiting.take() {
-            let instance = join.instance.clone().expect("it has a static name");
+            let instance = join.instance.clone().expect("a static member has an instance id");
             let current = id.clone();
             let fenced = Refusal::FencedInstance { instance, current };
             self.end_waiting(key, waiting, Err(fenced));
@@ -230,7 +229,8 @@ impl Coordinator {
             let mut joined = group.joined(&id);
             joined.skip_assignment = leads && can_skip_assignment;
             if leads && !can_skip_assignment {
-                // It must not divide again, so it must not take itself for the leader.
+                // The client must not compute a new assignment, so hide from it that it is the
+                // leader.
                 joined.leader = old;
                 joined.members.clear();
             }
@@ -242,7 +242,8 @@ impl Coordinator {
         None
     }
 
-    /// A member waits for the answer to its join or sync. If it has waited already, that was on a connection that is gone.
+    /// Parks a member's join or sync until it can be completed. An earlier pending request came
+    /// from a connection that has since closed, and is rejected.
     pub(super) fn wait(
         &mut self,
         key: &GroupKey,
@@ -251,7 +252,7 @@ impl Coordinator {
         ticket: Ticket,
     ) {
         self.classic.wait(ticket, key, id);
-        let member = group.members.get_mut(id).expect("a member waits");
+        let member = group.members.get_mut(id).expect("the member exists");
         if let Some(before) = member.waiting.replace(ticket) {
             let refusal = Refusal::RebalanceInProgress { group: key.clone() };
             self.end_waiting(key, before, Err(refusal));
@@ -280,7 +281,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Refuses who could never agree with the others on how to divide.
+    /// Rejects a member that shares no protocol with the other members.
     fn check_protocols(
         &self,
         key: &GroupKey,
@@ -302,7 +303,7 @@ impl ClassicGroup {
     }
 }
 
-/// Kafka checks this on any broker, before it looks for the coordinator.
+/// Validates the session timeout. Kafka does this on any broker, before the coordinator lookup.
 pub fn check_session_timeout(timeout_ms: u32) -> Result<(), Refusal> {
     check_timeout("session_timeout_ms", timeout_ms, &SESSION_TIMEOUT_MS)
 }

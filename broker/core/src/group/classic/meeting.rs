@@ -1,4 +1,5 @@
-//! Members meet: everybody is asked to join, and the next generation begins once they are there or time is up.
+//! The join phase of a rebalance: all members must rejoin, and the next generation starts once they
+//! have or the rebalance timeout expires.
 
 use headwater_log::planted::{self, Bug};
 
@@ -11,7 +12,7 @@ use crate::group::state::{Change, GroupKind};
 use crate::replica::Ticket;
 
 impl Coordinator {
-    /// Answers a member that has waited.
+    /// Responds to a parked join or sync.
     pub(super) fn end_waiting(
         &mut self,
         key: &GroupKey,
@@ -22,7 +23,7 @@ impl Coordinator {
         self.answer(ticket, key, result.map(effect::Answer::Classic));
     }
 
-    /// Asks everybody to join again.
+    /// Starts a rebalance, which requires all members to rejoin.
     pub(super) fn call_together(&mut self, key: &GroupKey, group: &mut ClassicGroup) {
         let now_ms = self.context.now.monotonic_ms;
         if matches!(group.phase, Phase::Preparing { .. }) {
@@ -42,7 +43,7 @@ impl Coordinator {
         };
     }
 
-    /// Begins the next generation, if all members have joined or time is up.
+    /// Starts the next generation if all members have joined or the deadline has passed.
     pub(super) fn meet(&mut self, key: &GroupKey, group: &mut ClassicGroup) {
         let now_ms = self.context.now.monotonic_ms;
         let Phase::Preparing {
@@ -58,7 +59,7 @@ impl Coordinator {
         if !is_over && !group.members.is_empty() {
             return;
         }
-        // Static members may be away for their session timeout.
+        // Static members are kept until their session times out.
         group
             .members
             .retain(|_, member| member.waiting.is_some() || member.profile.instance.is_some());
@@ -76,7 +77,7 @@ impl Coordinator {
 
     fn begin_generation(&mut self, key: &GroupKey, group: &mut ClassicGroup) {
         let now_ms = self.context.now.monotonic_ms;
-        // Written before anybody hears it: the number never returns, whoever coordinates the group then.
+        // Persist the epoch before any member sees it, so that no later coordinator reuses it.
         let epoch = self.epoch(key).next();
         if planted::instead(Bug::ClassicGenerationUnwritten, true, false) {
             self.write(key, Change::group(GroupKind::Classic, epoch, None));
@@ -100,7 +101,7 @@ impl Coordinator {
         }
     }
 
-    /// The last member has gone.
+    /// Marks the group as empty after its last member has left.
     fn end_generations(&mut self, key: &GroupKey, group: &mut ClassicGroup) {
         group.phase = Phase::Stable;
         group.leader = None;
@@ -108,7 +109,7 @@ impl Coordinator {
         self.write(key, Change::group(GroupKind::Classic, epoch, Some(now_ms)));
     }
 
-    /// Does what is due in a group.
+    /// Handles a group's expired sessions and deadlines.
     pub(in crate::group) fn look_after_classic(&mut self, key: &GroupKey) {
         let now_ms = self.context.now.monotonic_ms;
         let heard_from_ms = self.heard_from_ms;
@@ -126,7 +127,7 @@ impl Coordinator {
         self.classic.put(key, group);
     }
 
-    /// Somebody does not wait for an answer any more.
+    /// Handles the cancellation of a parked request.
     pub(in crate::group) fn give_up(&mut self, ticket: Ticket) {
         let Some((key, id)) = self.classic.end_waiting(ticket) else {
             return;

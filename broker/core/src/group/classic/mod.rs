@@ -1,19 +1,21 @@
-//! Classic groups: one member, the leader, divides the partitions, on its client's side. Kafka's clients have it so.
+//! Kafka's classic group protocol, in which one member, the leader, assigns the partitions on the
+//! client side.
 //!
-//! The coordinator lets members meet, chooses a protocol that all of them know, and passes on what the leader decides:
-//! bytes that it does not read. What members subscribe to and read is said beside them, for those who look at the group.
+//! The coordinator collects the joins, selects a protocol that all members support, and distributes
+//! the leader's assignments as opaque bytes. Decoded subscriptions and assignments are passed
+//! alongside, for describing the group.
 //!
 //! ```text
-//!            somebody joins          all are there, or time is up       the leader has divided
+//!            a member joins          all joined, or timeout              the leader has synced
 //!   Empty ------------------> Preparing ------------------> Completing ------------------> Stable
 //!                                 ^   joins wait for their      |  syncs wait for theirs      |
-//!                                 |   answers                   |                             |
-//!                                 +-- members come, go, change --+-----------------------------+
+//!                                 |   responses                 |                             |
+//!                                 +-- a member joins, leaves or changes ----------------------+
 //! ```
 //!
-//! A generation is one such meeting. Its number is written before anybody hears it, so that no two generations have the
-//! same, and the whole of it once it is divided. A coordinator that takes over goes on with the last one that is written
-//! so; if a later one had begun, everybody is asked to join again.
+//! Each completed join phase starts a generation. Its id is persisted before any member sees it, so
+//! ids are never reused. The full generation is persisted once it is assigned. A new coordinator
+//! resumes the last fully persisted generation, and starts a rebalance if a later one had begun.
 
 mod commit;
 mod describe;

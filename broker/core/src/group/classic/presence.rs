@@ -1,4 +1,4 @@
-//! Signs of life, and leaving.
+//! Heartbeats and leave requests of classic members.
 
 use super::effect::{Answer, Caller, Leaver};
 use super::group::{ClassicGroup, Phase};
@@ -19,7 +19,7 @@ impl Coordinator {
         }
     }
 
-    /// Takes a sign of life; what the group waits for.
+    /// Validates the caller, renews its session and returns the group's phase.
     pub(super) fn hear_classic(
         &mut self,
         key: &GroupKey,
@@ -30,7 +30,7 @@ impl Coordinator {
         let group = group.ok_or_else(|| unknown(key, &caller.member))?;
         group.check_caller(key, caller)?;
         let member = group.members.get_mut(&caller.member);
-        member.expect("it was checked").heard_ms = now_ms;
+        member.expect("the caller was validated").heard_ms = now_ms;
         Ok(group.phase)
     }
 
@@ -63,7 +63,7 @@ impl Coordinator {
 }
 
 impl ClassicGroup {
-    /// Who is meant by one who leaves.
+    /// Resolves a leaving member to its member id.
     fn leaver(&self, key: &GroupKey, leaver: Leaver) -> Result<MemberId, Refusal> {
         let (id, instance) = match leaver {
             Leaver::Instance(instance) => {

@@ -64,7 +64,7 @@ pub(in crate::group) fn read_generation(message: pb::Generation) -> Result<Gener
     match generation.members.contains_key(&generation.leader) {
         true => Ok(generation),
         false => Err(WireError::Malformed(format!(
-            "the leader of a generation is {:?}, who is not in it",
+            "the generation's leader {:?} is not one of its members",
             generation.leader
         ))),
     }

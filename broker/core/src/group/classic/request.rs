@@ -1,4 +1,4 @@
-//! What becomes of a request of a classic member.
+//! Dispatches the requests of classic members.
 
 use super::effect::{Caller, Request};
 use super::group::ClassicGroup;
@@ -9,7 +9,7 @@ use crate::group::key::GroupKey;
 use crate::replica::Ticket;
 
 impl Coordinator {
-    /// Does what a classic member asks. Without an answer there will be one once others have done their part.
+    /// Handles a classic request. Returns `None` if the response must wait for other members.
     pub(in crate::group) fn ask_classic(
         &mut self,
         ticket: Ticket,
@@ -28,7 +28,7 @@ impl Coordinator {
 }
 
 impl ClassicGroup {
-    /// Refuses who is no member, or speaks of another generation.
+    /// Rejects a caller that is not a member or has the wrong generation.
     pub(super) fn check_caller(&self, key: &GroupKey, caller: &Caller) -> Result<(), Refusal> {
         if let Some(instance) = &caller.instance {
             match self.instance(instance) {

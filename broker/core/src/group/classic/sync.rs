@@ -1,4 +1,4 @@
-//! Handing out assignments: the leader's to everybody.
+//! The sync phase: distributes the leader's assignments to the members.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::group::state::Change;
 use crate::replica::Ticket;
 
 impl Coordinator {
-    /// Gives a member its assignment. Without an answer it waits for the leader.
+    /// Returns a member's assignment, or `None` if the response must wait for the leader.
     pub(super) fn sync_classic(
         &mut self,
         key: &GroupKey,
@@ -45,14 +45,14 @@ impl Coordinator {
             Phase::Preparing { .. } => Err(Refusal::RebalanceInProgress { group: key.clone() }),
             Phase::Stable => {
                 self.hear_sync(group, id);
-                let member = group.members.get(id).expect("it was checked");
+                let member = group.members.get(id).expect("the caller was validated");
                 Ok(Some(Answer::Synced(group.synced(&member.assigned))))
             }
             Phase::Completing if group.leads(id) => {
                 check_assignments(&sync.assignments)?;
                 self.hear_sync(group, id);
                 self.divide_classic(key, group, sync.assignments);
-                let member = group.members.get(id).expect("it was checked");
+                let member = group.members.get(id).expect("the caller was validated");
                 Ok(Some(Answer::Synced(group.synced(&member.assigned))))
             }
             Phase::Completing => {
@@ -64,12 +64,13 @@ impl Coordinator {
     }
 
     fn hear_sync(&self, group: &mut ClassicGroup, id: &MemberId) {
-        let member = group.members.get_mut(id).expect("it was checked");
+        let member = group.members.get_mut(id).expect("the caller was validated");
         member.heard_ms = self.context.now.monotonic_ms;
         member.tolerated_until_ms = None;
     }
 
-    /// The leader has decided. Whoever waits hears of it once it is committed.
+    /// Stores the leader's assignments. Waiting members receive theirs once the record is
+    /// committed.
     fn divide_classic(
         &mut self,
         key: &GroupKey,

@@ -1,4 +1,4 @@
-//! Groups whose members divide their partitions themselves.
+//! Classic groups, whose members assign partitions on the client side.
 
 mod commits;
 mod generations;
@@ -16,7 +16,7 @@ use crate::replica::Ticket;
 
 const GROUP: &str = "billing";
 
-/// A member as a Kafka client has it, which knows the assignor `range`.
+/// A join request from a Kafka client that supports the `range` assignor.
 pub(super) fn join(client: &str) -> Join {
     Join {
         member: None,
@@ -43,7 +43,7 @@ fn protocols(names: &[&str]) -> Vec<Protocol> {
     names.iter().map(protocol).collect()
 }
 
-/// As whom a member speaks that has joined.
+/// The caller identity of a member that has joined.
 fn caller(joined: &Joined) -> Caller {
     Caller {
         member: joined.member.clone(),
@@ -53,17 +53,16 @@ fn caller(joined: &Joined) -> Caller {
 }
 
 impl Bench {
-    /// Sends what a classic member asks.
     fn send_classic(&mut self, request: classic::Request) -> Ticket {
         self.send(GROUP, Request::Classic(request))
     }
 
     fn ask_classic(&mut self, request: classic::Request) -> Result<classic::Answer, Refusal> {
         let ticket = self.send_classic(request);
-        self.hear(ticket).expect("nobody has to be waited for")
+        self.hear(ticket).expect("the response is immediate")
     }
 
-    /// The answer, if there is one.
+    /// Takes the response, if it has arrived.
     fn hear(&mut self, ticket: Ticket) -> Option<Result<classic::Answer, Refusal>> {
         let answer = self.answer(ticket)?;
         Some(answer.map(|answer| match answer {
@@ -129,7 +128,7 @@ impl Bench {
         }
     }
 
-    /// A group of which all members have joined and have their assignments: the leader, and one other.
+    /// Forms a stable group of two members: the leader and one other.
     fn pair(&mut self) -> [Joined; 2] {
         self.pair_of(join("a"), join("b"))
     }

@@ -1,4 +1,4 @@
-//! Who reads what, and when.
+//! Membership and partition assignment.
 
 use crate::group::testing::{Bench, Consumer, join, name, partition, settle};
 use crate::group::*;
@@ -35,14 +35,14 @@ fn a_partition_moves_only_once_its_reader_has_given_it_up() {
     assert_eq!(second.reads, []);
     assert!(
         bench.assigned.contains(&"a".to_owned()),
-        "it is told without asking"
+        "the member is notified"
     );
     assert_eq!(
         description(&mut bench).summary.state,
         GroupState::Reconciling
     );
 
-    // The answer with the new assignment gets lost: the member asks again, and has given up nothing.
+    // The response with the new assignment is lost. The member retries and has released nothing.
     let before = first.clone();
     assert!(first.beat(&mut bench));
     assert_eq!(first.reads.len(), 2);
@@ -50,7 +50,7 @@ fn a_partition_moves_only_once_its_reader_has_given_it_up() {
     assert!(first.beat(&mut bench));
     assert!(
         !second.beat(&mut bench),
-        "the first has heard of it, and may still be reading"
+        "the first has the revocation but may still be consuming"
     );
 
     assert!(!first.beat(&mut bench), "now it confirms");
@@ -124,7 +124,7 @@ fn who_gives_nothing_up_is_removed_after_the_rebalance_timeout() {
     let slow = Consumer::join(&mut bench, GROUP, join("slow", &["orders"]));
     let mut other = Consumer::join(&mut bench, GROUP, join("other", &["orders"]));
     for second in 0..30 {
-        // It is alive, and stays with its first assignment.
+        // It sends heartbeats but stays at its first assignment.
         assert!(slow.clone().beat(&mut bench), "after {second} s");
         other.beat(&mut bench);
         assert_eq!(other.reads, []);
@@ -153,7 +153,7 @@ fn who_returns_keeps_its_partitions_and_ends_its_earlier_connection() {
         panic!("{answer:?}");
     };
     assert_eq!(assignment.partitions, first.reads);
-    assert_eq!(kept, first.reads, "it may go on where it was");
+    assert_eq!(kept, first.reads, "it keeps its positions");
     assert!(!second.beat(&mut bench), "nobody else is disturbed");
 
     let stale = bench
@@ -222,7 +222,7 @@ fn a_coordinator_that_stood_still_blames_nobody() {
     bench.pass(60_000);
     assert!(
         !consumer.beat(&mut bench),
-        "nobody could hear it for a minute"
+        "the coordinator was stalled for a minute"
     );
     for _ in 0..10 {
         bench.pass(1_000);
@@ -247,7 +247,7 @@ fn a_coordinator_that_is_cut_off_answers_nobody_and_blames_nobody() {
     }
     assert_eq!(bench.log_end(), end, "it writes nothing");
     bench.context.cut_off = false;
-    assert!(!consumer.beat(&mut bench), "it has kept its place");
+    assert!(!consumer.beat(&mut bench), "it is still a member");
 }
 
 #[test]
@@ -327,7 +327,7 @@ fn what_cannot_join_hears_why() {
         .unwrap_err();
     assert!(matches!(refused, Refusal::TooManyMembers { .. }));
     let again = bench.ask(GROUP, Request::Join(Box::new(join("m1", &["orders"]))));
-    assert!(again.is_ok(), "who is in the group may return");
+    assert!(again.is_ok(), "an existing member may rejoin");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Where a group is, and who may say so.
+//! Committing, fetching and expiring offsets.
 
 use headwater_log::PartitionKey;
 
@@ -145,7 +145,7 @@ fn a_topic_that_was_made_again_begins_afresh() {
     assert_eq!(
         all,
         Answer::Offsets(Vec::new()),
-        "offsets of deleted topics go"
+        "offsets of deleted topics are removed"
     );
 }
 
@@ -203,7 +203,7 @@ fn offsets_go_a_week_after_the_last_member_or_commit() {
     let mut bench = Bench::new(&[("orders", 1)]);
     let consumer = Consumer::join(&mut bench, GROUP, join("a", &["orders"]));
     consumer.commit(&mut bench, partition(1, 0), 70).unwrap();
-    // An hour at a time: more often than the coordinator looks at the wall clock.
+    // Advance an hour at a time, to keep up with the coordinator's wall-clock checks.
     let wait = |bench: &mut Bench, days: u64| (0..24 * days).for_each(|_| bench.pass(DAY_MS / 24));
     bench.ask(GROUP, Request::Leave(consumer.caller)).unwrap();
     wait(&mut bench, 6);

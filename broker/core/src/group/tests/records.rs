@@ -53,7 +53,7 @@ fn membership() -> impl Strategy<Value = Membership> {
         })
 }
 
-/// A generation of one member with these bytes.
+/// A generation with one member that has these bytes.
 fn generation(epoch: u64, bytes: Vec<u8>, partitions: BTreeSet<(u128, u32)>) -> Change {
     let id = || MemberId::new("m").unwrap();
     let partitions = partitions.into_iter();
@@ -112,7 +112,7 @@ fn change() -> impl Strategy<Value = Change> {
 
 proptest! {
     #[test]
-    fn what_is_written_is_read(change in change()) {
+    fn changes_round_trip(change in change()) {
         let group = key("any name/at all");
         prop_assert_eq!(decode(&encode(&group, &change)).unwrap(), (group, change));
     }
@@ -128,12 +128,12 @@ proptest! {
     }
 }
 
-/// A field of some bytes.
+/// Encodes a length-delimited protobuf field.
 fn message(tag: u8, bytes: &[u8]) -> Vec<u8> {
     [&[tag, bytes.len() as u8], bytes].concat()
 }
 
-/// These very bytes are on disks.
+/// Released versions have written exactly these bytes.
 #[test]
 fn tags_are_frozen() {
     let topic = Change::Topic {

@@ -1,4 +1,4 @@
-//! What a successor finds, wherever the coordinator stopped.
+//! Recovery by a new coordinator, wherever the previous one stopped.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use crate::group::*;
 
 const GROUP: &str = "billing";
 
-/// A group with traffic of every kind.
+/// Generates group traffic of every kind.
 fn traffic(bench: &mut Bench) {
     let mut members: Vec<Consumer> = Vec::new();
     for round in 0..30_u64 {
@@ -64,7 +64,7 @@ fn an_answer_waits_until_its_records_are_committed() {
         assert_eq!(bench.answer(ticket), None);
     }
     bench.lose_uncommitted();
-    assert!(!first.beat(&mut bench), "the join never was");
+    assert!(!first.beat(&mut bench), "the uncommitted join is lost");
     assert_eq!(first.reads.len(), 2);
 }
 
@@ -98,7 +98,7 @@ fn a_heartbeat_without_news_writes_nothing() {
     let end = bench.log_end();
     bench.held_up = true;
     for _ in 0..100 {
-        assert!(!consumer.beat(&mut bench), "and is answered at once");
+        assert!(!consumer.beat(&mut bench), "the response is immediate");
         bench.pass(2_000);
     }
     assert_eq!(bench.log_end(), end);
@@ -120,13 +120,13 @@ fn a_successor_knows_the_same_wherever_the_coordinator_stops() {
         .collect();
     assert!(
         starts.len() >= 3,
-        "all groups were written again, several times"
+        "all groups were rewritten several times"
     );
     assert_eq!(
         bench.replay(Offset::ZERO).groups.bytes(),
         bench.coordinator.groups.bytes()
     );
-    // Nor does it matter from which earlier start it reads.
+    // Replay from any earlier offset gives the same state.
     let expected = written(&bench.coordinator.groups);
     for batch in bench.log.iter().step_by(7) {
         let from = batch.header().base_offset;
@@ -183,7 +183,7 @@ fn a_successor_finishes_what_was_begun() {
     bench.restart();
     settle(&mut bench, &mut [&mut first, &mut second]);
     assert_eq!((first.reads.len(), second.reads.len()), (3, 3));
-    // Who does not return after the restart is missed.
+    // A member that does not return after the restart expires.
     bench.restart();
     for _ in 0..10 {
         bench.pass(1_000);
@@ -246,7 +246,7 @@ fn on_a_full_disk_nothing_is_written_and_nobody_is_lost() {
     first.beat(&mut bench);
     bench.pass(1_000);
     settle(&mut bench, &mut [&mut first]);
-    assert_eq!(first.reads.len(), 4, "the other one was gone long ago");
+    assert_eq!(first.reads.len(), 4, "the other member has expired");
 }
 
 #[test]
@@ -266,7 +266,7 @@ fn groups_take_no_more_than_they_may() {
     assert!(bench.coordinator.groups.bytes() < 22_000);
     assert!(
         bench.ask("g0", join("m")).is_ok(),
-        "who is there may return"
+        "an existing member may rejoin"
     );
     let offsets = vec![(partition(1, 0), offset(1))];
     assert!(

@@ -1,4 +1,4 @@
-//! The identity file's bytes.
+//! Encoding of the identity file.
 
 use headwater_log::{crc32c, crc32c_append};
 use prost::Message as _;
@@ -8,18 +8,17 @@ use crate::ids::{BrokerId, ClusterId, IncarnationId, StorageId};
 use crate::limits::{BOOT_ID_BYTES_MAX, INCARNATIONS_MAX};
 use crate::pb::metadata as pb;
 
-/// Bytes before the message: magic, format version (u32), length of the message (u32), CRC-32C
-/// (u32) of everything else. Little-endian.
+/// Size of the header before the message: magic, format version (u32), message length (u32), and
+/// CRC-32C (u32) of everything else. Little-endian.
 const HEADER_BYTES: usize = 20;
-/// The version that this program writes and the newest that it reads.
+/// The version that this build writes, and the newest it can read.
 pub(super) const FORMAT_VERSION: u32 = 1;
 const MAGIC: &[u8; 8] = b"HWIDENTY";
 
-/// Why bytes are not an identity.
+/// A failure to decode the identity file.
 pub(super) enum FileError {
-    /// A newer program wrote them.
+    /// Written by a newer version.
     Newer { version: u32 },
-    /// They are damaged.
     Damaged { position: usize, detail: String },
 }
 

@@ -1,4 +1,4 @@
-//! What a start finds, crash images, damage at every byte.
+//! Startup state, crash images, and corruption at every byte.
 
 use std::sync::Arc;
 
@@ -32,7 +32,7 @@ fn new(disk: &SimDisk) -> Identity {
     Identity::open(Arc::new(disk.clone()), STORAGE, BOOT).unwrap()
 }
 
-/// A directory whose broker 1 runs under incarnation 1.
+/// A directory whose broker 1 is running under incarnation 1.
 fn running(disk: &SimDisk) -> Identity {
     let mut identity = new(disk);
     identity.form(CLUSTER).unwrap();
@@ -41,7 +41,7 @@ fn running(disk: &SimDisk) -> Identity {
     identity
 }
 
-/// Opened is what a start finds, but for the wall time.
+/// The startup state without the wall time.
 fn found(identity: &Identity) -> (bool, bool, bool, Option<&str>) {
     let Opened {
         created,
@@ -99,7 +99,7 @@ fn a_directory_stays_with_its_broker() {
         .unwrap_err()
         .to_string();
     let expected =
-        format!("identity is damaged at byte 0: it says broker 1, the metadata broker 2; {REMEDY}");
+        format!("identity is damaged at byte 0: the file names broker 1, but the metadata names broker 2; {REMEDY}");
     assert_eq!(error, expected);
     assert_eq!(open(&disk).incarnations(), [id(1), id(2)]);
 }
@@ -167,7 +167,7 @@ fn starts_that_fail_once_they_are_registered_do_not_use_the_incarnations_up() {
     let identity = open_at(&disk.crash(Survival::Nothing), other).unwrap();
     assert!(identity.incarnations().contains(&id(starts - 1)));
     assert!(identity.incarnations().len() <= 3);
-    assert!(identity.opened().other_boot, "what was found stays");
+    assert!(identity.opened().other_boot, "the startup state is kept");
 }
 
 #[test]
@@ -185,7 +185,7 @@ fn another_boot_is_reported_until_a_registration_is_confirmed() {
     assert!(!open_at(&disk, other).unwrap().opened().other_boot);
     assert!(
         open_at(&disk, "").unwrap().opened().other_boot,
-        "a host that cannot tell may have"
+        "a host without a boot id may have rebooted"
     );
 }
 
@@ -214,7 +214,7 @@ fn a_long_reason_is_cut() {
     assert_eq!(poisoned.len(), POISON_REASON_BYTES_MAX);
 }
 
-/// Opening is refused with an error that names the file.
+/// Asserts that opening fails with an error that names the file.
 fn refuses(disk: &SimDisk, about: &str) -> String {
     let before = disk.files();
     let error = open_at(disk, BOOT)
@@ -224,7 +224,7 @@ fn refuses(disk: &SimDisk, about: &str) -> String {
         panic!("{about}: {error}");
     };
     assert_eq!(path, Path::new(FILE));
-    assert_eq!(disk.files(), before, "what is refused is left alone");
+    assert_eq!(disk.files(), before, "a failed open changes no file");
     error.to_string()
 }
 
@@ -349,12 +349,12 @@ fn after_a_failed_sync_nothing_is_tried_again() {
         (SimOp::Sync, false, true),
         (SimOp::Rename, false, true),
         (SimOp::SyncDir, false, true),
-        // A full disk is no such thing, but for a sync: what was written before may be gone.
+        // A full disk is not fatal, except in a sync, where earlier writes may be lost.
         (SimOp::Write, true, false),
         (SimOp::Rename, true, false),
         (SimOp::Sync, true, true),
         (SimOp::SyncDir, true, true),
-        // Nor is a lack of descriptors.
+        // Neither is running out of file descriptors.
         (SimOp::Open, false, false),
     ];
     for (op, full, is_final) in failing {

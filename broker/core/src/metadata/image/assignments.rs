@@ -8,7 +8,8 @@ use crate::metadata::parts::{Duty, Partition};
 use crate::metadata::refused::Refused;
 
 impl Image {
-    /// Validates the replicas of one partition. A broker that is being decommissioned may appear only if it is among `present`.
+    /// Validates the replicas of one partition. A broker that is being decommissioned may appear
+    /// only if it is in `current`.
     pub(super) fn check_assignment(
         &self,
         replicas: &[BrokerId],
@@ -35,8 +36,8 @@ impl Image {
         Ok(())
     }
 
-    /// Creates `count` partitions on the given brokers. Each needs as many replicas as the topic's factor, or
-    /// as its first partition has: the two `factors`.
+    /// Creates `count` partitions on the given brokers. Each replica count must be one of
+    /// `factors`: the topic's replication factor, or the replica count of its first partition.
     pub(super) fn assign(
         &self,
         assignments: &[Vec<BrokerId>],

@@ -1,4 +1,4 @@
-//! Commands about brokers.
+//! Broker registration, racks and incarnations.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ impl Image {
         register: &RegisterBroker,
     ) -> Result<Registered, Refused> {
         let Some(&incarnation) = register.incarnations.last() else {
-            return Err(invalid("incarnations", "", "name that of this start"));
+            return Err(invalid("incarnations", "", "include the incarnation of this start"));
         };
         if let Some(broker) = self.retired(register.storage) {
             return Err(Refused::BrokerRetired { broker });
@@ -157,7 +157,7 @@ impl Image {
         }
     }
 
-    /// The id that a data directory that was never seen gets.
+    /// Validates a broker with an unknown data directory and returns the id it gets.
     fn check_new_broker(&self, register: &RegisterBroker) -> Result<BrokerId, Refused> {
         if self.brokers.len() + self.retired.len() >= BROKERS_MAX {
             return Err(Refused::LimitExceeded {
@@ -180,7 +180,8 @@ impl Image {
         }
     }
 
-    /// The first broker takes every partition that has no replica, see [`Image::restored`].
+    /// Checks that the first broker can hold all partitions without replicas, see
+    /// [`Image::restored`].
     fn check_orphans(&self) -> Result<(), Refused> {
         let partitions = self.all_topics().map(|topic| topic.partitions.len());
         if self.brokers.is_empty() && partitions.sum::<usize>() > BROKER_PARTITIONS_MAX {
@@ -193,7 +194,8 @@ impl Image {
         Ok(())
     }
 
-    /// Partitions without replicas, which only a restored image has, go to the first broker.
+    /// Assigns the partitions without replicas, which only a restored image has, to the first
+    /// broker.
     fn give_orphans(&mut self, broker: BrokerId) {
         let mut given = 0;
         for topic in self.all_topics_mut() {
@@ -217,7 +219,8 @@ impl Image {
         }
     }
 
-    /// A leadership never survives its process.
+    /// Bumps the leader epoch of the broker's partitions, because an epoch must not outlive its
+    /// process.
     fn raise_leader_epochs(
         &mut self,
         broker: BrokerId,
@@ -278,7 +281,7 @@ fn check_rack(rack: &str) -> Result<(), Refused> {
 
 fn check_addresses(addresses: &BTreeMap<String, String>) -> Result<(), Refused> {
     if addresses.len() > LISTENERS_MAX {
-        let allowed = format!("give those of at most {LISTENERS_MAX} listeners");
+        let allowed = format!("give addresses for at most {LISTENERS_MAX} listeners");
         return Err(invalid("addresses", &addresses.len().to_string(), &allowed));
     }
     for (listener, address) in addresses {
@@ -297,7 +300,7 @@ fn check_addresses(addresses: &BTreeMap<String, String>) -> Result<(), Refused> 
     Ok(())
 }
 
-/// An IPv6 address stands in brackets.
+/// An IPv6 address must be in brackets.
 fn is_host_and_port(text: &str) -> bool {
     let Some((host, port)) = text.rsplit_once(':') else {
         return false;

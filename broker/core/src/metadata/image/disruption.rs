@@ -1,4 +1,4 @@
-//! Whether a broker may stop now.
+//! The disruption token, which decides whether a broker may stop now.
 
 use super::Image;
 use crate::ids::BrokerId;
@@ -9,12 +9,12 @@ use crate::metadata::parts::{DisruptionToken, Partition};
 use crate::metadata::refused::Refused;
 
 impl Image {
-    /// The permission to stop that a broker holds. It may have expired.
+    /// Returns the permission to stop that a broker holds, if any. It may have expired.
     pub fn disruption_token(&self) -> Option<DisruptionToken> {
         self.disruption_token
     }
 
-    /// Whether each broker would get the token.
+    /// Whether the token would be granted to any broker that requests it.
     pub fn may_any_broker_stop(&self) -> bool {
         self.disruption_token.is_none()
             && self.brokers().all(|broker| !broker.fenced)
@@ -57,7 +57,7 @@ impl Image {
         {
             return Some(format!("broker {} is about to stop", token.broker));
         }
-        // This protects the majority of three or five voters too, whoever they are.
+        // This also protects the majority of three or five voters, whichever brokers they are.
         if let Some(down) = self
             .brokers()
             .find(|other| other.fenced && other.id != broker)
@@ -67,8 +67,9 @@ impl Image {
         self.partition_that_needs(|member| *member == broker)
     }
 
-    /// A partition that would have too few in-sync replicas without one of these brokers, in words. A topic that needs all
-    /// of its replicas pauses at every restart: it only asks that the others are in sync.
+    /// Describes a partition whose ISR would be too small without a broker that matches `stops`. A
+    /// topic that requires all its replicas pauses at every restart anyway, so only its other
+    /// replicas must be in sync.
     fn partition_that_needs(&self, stops: impl Fn(&BrokerId) -> bool) -> Option<String> {
         self.all_topics().find_map(|topic| {
             let needed = |partition: &Partition| {

@@ -1,4 +1,4 @@
-//! What brokers are there for, as the people who run the cluster say, and how they leave it.
+//! Draining, decommissioning and retiring brokers.
 
 use super::Image;
 use super::brokers::invalid;
@@ -8,8 +8,8 @@ use crate::metadata::parts::{Broker, Duty, Partition, Topic};
 use crate::metadata::refused::Refused;
 
 impl Image {
-    /// A broker that is drained hands over what others can lead; one that is not any more leads again what it is preferred
-    /// for.
+    /// A drained broker transfers the leaderships that others can take. An undrained broker regains
+    /// its preferred leaderships.
     pub(super) fn set_duty(&mut self, broker: BrokerId, duty: Duty) -> Result<Applied, Refused> {
         let known = self.brokers.get(&broker);
         if known.ok_or(Refused::BrokerNotFound { broker })?.duty == duty {
@@ -27,7 +27,7 @@ impl Image {
         Ok(Applied::DutyChanged)
     }
 
-    /// Elects the leaders of a broker's partitions after its drain has begun or ended.
+    /// Re-elects the leaders of a broker's partitions after its drain starts or ends.
     pub(super) fn elect_again(&mut self, broker: BrokerId) {
         let live = self.live_brokers_with_load();
         self.change_partitions_of(broker, |partition, rule| {
@@ -40,7 +40,7 @@ impl Image {
         });
     }
 
-    /// The brokers that are not about to leave.
+    /// Returns the brokers that are not being decommissioned.
     pub fn staying_brokers(&self) -> impl Iterator<Item = &Broker> {
         let brokers = self.brokers.values();
         brokers.filter(|broker| broker.duty != Duty::Leaving)
@@ -64,7 +64,7 @@ impl Image {
         self.retired.insert(known.storage, broker);
         self.brokers.remove(&broker);
         self.return_disruption_token(broker);
-        // What it has of deleted topics is nobody's business any more.
+        // A retired broker no longer needs to confirm topic deletions.
         let unconfirmed = self.tombstones().map(|(id, _)| id);
         for id in unconfirmed.collect::<Vec<TopicId>>() {
             self.confirm_topic_deleted(id, broker);

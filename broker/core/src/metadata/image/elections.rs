@@ -1,4 +1,4 @@
-//! Who leads when brokers come and go.
+//! Leader election and ISR updates when brokers are fenced and unfenced.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::metadata::topic_config::Durability;
 
 impl Image {
     pub(super) fn fence_broker(&mut self, broker: Peer) -> Result<Applied, Refused> {
-        // A broker that is alone has nobody to give way to.
+        // In a single-broker cluster there is no other broker to take over.
         if self.is_fenced(broker)? || self.brokers.len() == 1 {
             return Ok(Applied::Nothing);
         }
@@ -31,7 +31,7 @@ impl Image {
         Ok(Applied::BrokerUnfenced)
     }
 
-    /// Whether a broker is fenced, under its present registration.
+    /// Whether a broker is fenced. Fails if `given` is not its current registration.
     pub(super) fn is_fenced(&self, given: Peer) -> Result<bool, Refused> {
         let Peer { broker, epoch } = given;
         match self.brokers.get(&broker) {
@@ -45,7 +45,8 @@ impl Image {
         }
     }
 
-    /// The partitions whose preferred replica could lead and does not. Partitions that move are left out.
+    /// Returns the partitions whose preferred replica could lead but does not, excluding those
+    /// being reassigned.
     pub fn displaced_leaders(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
         let live = self.live_brokers();
         self.all_partitions().filter(move |(_, partition)| {
@@ -53,7 +54,7 @@ impl Image {
         })
     }
 
-    /// Fences a broker or ends that, and elects leaders of the partitions that it holds.
+    /// Fences or unfences a broker and re-elects the leaders of its partitions.
     pub(super) fn set_fenced(&mut self, broker: BrokerId, fenced: bool) {
         if let Some(known) = self.brokers.get_mut(&broker) {
             known.fenced = fenced;
@@ -64,13 +65,13 @@ impl Image {
         let live = self.live_brokers_with_load();
         self.change_partitions_of(broker, |partition, rule| {
             partition.elect(&live, rule);
-            // Always: what its leader has asked for may name the broker as it was.
+            // Bump unconditionally: a pending ISR change may rest on the broker's previous state.
             partition.epoch += 1;
         });
     }
 
-    /// A broker has started again. What its disk has lost it has lost in all partitions, or in those that answer before they
-    /// sync.
+    /// Records the writes that a restarted broker lost, either in all its partitions or only in
+    /// those that acknowledge before syncing.
     pub(super) fn note_lost_writes(&mut self, broker: BrokerId, lost: LostWrites) {
         self.change_partitions_of(broker, |partition, rule| {
             if let Some(end) = partition.last_known.get_mut(&broker) {
@@ -87,7 +88,8 @@ impl Image {
         });
     }
 
-    /// A broker runs, and has all that is committed of what it leads: whatever others have lost before is not needed.
+    /// Clears `last_known` for the partitions that a running broker leads. It has all committed
+    /// records, so the other replicas' losses no longer matter.
     pub(super) fn forget_last_known(&mut self, leader: BrokerId) {
         let waits = |partition: &Partition| {
             partition.leader == Some(leader) && !partition.last_known.is_empty()
@@ -102,7 +104,7 @@ impl Image {
         }
     }
 
-    /// Changes every partition of which a broker holds a replica.
+    /// Applies `change` to every partition that has a replica on the broker.
     pub(super) fn change_partitions_of(
         &mut self,
         broker: BrokerId,
@@ -122,7 +124,7 @@ impl Image {
         }
     }
 
-    /// Of topics that do not say.
+    /// Returns the durability of topics that do not set one.
     pub(super) fn default_durability(&self) -> Durability {
         let defaults = self.topic_defaults.as_ref();
         let durability = defaults.and_then(|defaults| defaults.config.durability);
@@ -130,7 +132,7 @@ impl Image {
     }
 }
 
-/// What an election goes by, of the partition's topic.
+/// The topic settings that govern an election.
 #[derive(Clone, Copy)]
 pub(super) struct ElectionRule {
     pub(super) min_in_sync: u32,
@@ -150,14 +152,15 @@ impl ElectionRule {
 }
 
 impl Partition {
-    /// Changes it, and raises the partition epoch if it is another one then.
+    /// Applies `change` and bumps the partition epoch if anything changed.
     pub(in crate::metadata) fn change(&mut self, change: impl FnOnce(&mut Partition)) {
         let before = self.clone();
         change(self);
         self.epoch += u32::from(*self != before);
     }
 
-    /// The broker may have lost what is committed: it counts no more, unless there is no other replica.
+    /// Moves a replica that may have lost committed records from the ISR or the eligible set to
+    /// `last_known`, unless it is the only replica.
     fn leave_out(&mut self, broker: BrokerId) {
         let had_all = self.isr.contains(&broker) || self.eligible.contains(&broker);
         if had_all && self.replicas.len() > 1 {
@@ -167,11 +170,11 @@ impl Partition {
         }
     }
 
-    /// Takes who is not live out of the in-sync set if anybody remains, and finds a leader if that
-    /// one is not in it: the best replica in sync, else the best that is eligible, else the one that has most of what
-    /// all have lost something of.
+    /// Removes brokers that are not live from the ISR, unless none would remain, and elects a new
+    /// leader if needed: the best in-sync replica, else the best eligible one, else the one with
+    /// the longest log if all may have lost records.
     ///
-    /// One that is drained or impaired leads where nobody else can.
+    /// A drained or impaired broker leads only if no other can.
     pub(super) fn elect(&mut self, live: &LiveBrokers, rule: ElectionRule) {
         self.restart_isr_if_stuck(live, rule);
         let first = |among: &[BrokerId]| self.best_of(among, live);
@@ -202,13 +205,13 @@ impl Partition {
         self.drop_impaired(live, rule.min_in_sync);
         if let Some(leader) = leader {
             self.last_known.remove(&leader);
-            // Logs may be cut and grow from here on.
+            // Logs may be truncated or extended from now on, so the reported ends are stale.
             self.last_known.values_mut().for_each(|end| *end = None);
         }
     }
 
-    /// The live candidate of the best rank: the preferred replica, else the one that leads the fewest partitions, else the
-    /// first.
+    /// Returns the best-ranked live candidate. Ties go to the preferred replica, then to the one
+    /// with the fewest leaderships, then to the first.
     pub(super) fn best_of(&self, candidates: &[BrokerId], live: &LiveBrokers) -> Option<BrokerId> {
         let replicas = self.replicas.iter().copied().enumerate();
         let able = replicas.filter(|(_, id)| live.has(*id) && candidates.contains(id));
@@ -216,7 +219,7 @@ impl Partition {
         best.map(|(_, id)| id)
     }
 
-    /// Whether that is another leader than before.
+    /// Sets the leader. Returns whether it changed, in which case the leader epoch is bumped.
     fn lead_by(&mut self, leader: Option<BrokerId>) -> bool {
         let is_other = leader != self.leader;
         self.leader = leader;
@@ -226,7 +229,7 @@ impl Partition {
         is_other
     }
 
-    /// The broker leads with what it has, whatever others may have more.
+    /// Makes the broker the leader and sole ISR member, discarding records that only others have.
     pub(super) fn lead_alone(&mut self, broker: BrokerId) {
         self.isr = vec![broker];
         self.eligible.clear();
@@ -235,13 +238,13 @@ impl Partition {
         self.loss_epoch = self.leader_epoch;
     }
 
-    /// The first of the replicas, if that one is in sync and may lead.
+    /// Returns the first replica, if it is in sync and may lead.
     pub(super) fn preferred_leader(&self, live: &LiveBrokers) -> Option<BrokerId> {
         let preferred = self.replicas.first().copied();
         preferred.filter(|id| live.has_full(*id) && self.isr.contains(id))
     }
 
-    /// Gives the leadership to the preferred one, if that can have it.
+    /// Transfers leadership to the preferred replica, if it qualifies.
     pub(super) fn lead_by_preferred(&mut self, live: &LiveBrokers) {
         let preferred = self.preferred_leader(live);
         if preferred.is_some() {
@@ -249,7 +252,7 @@ impl Partition {
         }
     }
 
-    /// Gives the leadership to another replica that is in sync, if there is one.
+    /// Transfers leadership to another in-sync replica, if there is one.
     pub(super) fn lead_by_another(&mut self, live: &LiveBrokers) {
         let others = self.isr.iter().copied();
         let able = others.filter(|id| Some(*id) != self.leader && live.has(*id));
@@ -258,11 +261,11 @@ impl Partition {
         }
     }
 
-    /// The replicas whose logs reach furthest, where none is known to have all that is committed. With durability `fsync`
-    /// that is a fault of disks, after which only people can say what is to count.
+    /// Returns the replicas with the longest logs, if none is known to have all committed records.
+    /// With durability `fsync` that state means a disk fault, and an operator must decide.
     fn furthest(&self, live: &LiveBrokers, durability: Durability) -> Vec<BrokerId> {
         let has_all = !self.isr.is_empty() || !self.eligible.is_empty();
-        // Who is there may have kept more, though it was not in sync.
+        // A live replica may have kept more, even though it was not in sync.
         let present = self.replicas.iter().filter(|broker| live.has(**broker));
         let awaited = present.chain(self.last_known.keys());
         let has_told = |broker| matches!(self.last_known.get(broker), Some(Some(_)));
@@ -275,8 +278,8 @@ impl Partition {
         at_furthest.map(|(broker, _)| *broker).collect()
     }
 
-    /// Another in-sync set. While it is too small for anything to be committed, those who leave it
-    /// are eligible, and who was eligible remains so.
+    /// Replaces the ISR. While it is below the minimum size nothing can be committed, so replicas
+    /// that leave it become eligible, and eligible ones remain so.
     pub(in crate::metadata) fn set_in_sync(
         &mut self,
         mut members: Vec<BrokerId>,

@@ -1,4 +1,4 @@
-//! The topic in which consumer groups keep their state.
+//! The internal topic that stores consumer groups.
 
 use std::sync::Arc;
 
@@ -17,8 +17,8 @@ use crate::metadata::topic_config::{CleanupPolicy, Durability, Retention, TopicC
 use crate::names::TopicName;
 
 impl Image {
-    /// The topic in which consumer groups keep their state, once it was created. Lookups by id and
-    /// [`Image::all_topics`] find it, and nothing else does.
+    /// Returns the id of the groups topic, once created. Only lookups by id and
+    /// [`Image::all_topics`] find that topic.
     pub fn groups_topic(&self) -> Option<TopicId> {
         self.groups_topic.as_ref().map(|topic| topic.id)
     }
@@ -39,7 +39,7 @@ impl Image {
             name: TopicName::of_groups(),
             config: config(match self.feature_level >= REPLICAS_LEVEL {
                 true => None,
-                // One replica may be missing, if there is another.
+                // Tolerate one missing replica, if there is more than one.
                 false => Some(replication_factor.saturating_sub(1).max(1)),
             }),
             replication_factor,
@@ -51,8 +51,8 @@ impl Image {
         Ok(Applied::TopicCreated { id: create.id })
     }
 
-    /// There is another broker: the topic gets as many replicas as a new one would. It stays as it is
-    /// where that cannot be.
+    /// Raises the groups topic's replication factor to the current default, after a broker was
+    /// added. Does nothing if the replicas cannot be placed.
     pub(super) fn grow_groups_topic(&mut self) {
         let Some(topic) = self.groups_topic.clone() else {
             return;
@@ -74,12 +74,12 @@ impl Image {
     }
 }
 
-/// Every setting, so that none follows the defaults of other topics, which have none for the least
-/// in-sync replicas.
+/// Sets every setting explicitly, so that none follows the topic defaults. The minimum ISR has no
+/// such default and may stay unset.
 fn config(min_in_sync_replicas: Option<u32>) -> TopicConfig {
     const HOUR_MS: u64 = 60 * 60 * 1_000;
     TopicConfig {
-        // The coordinator deletes what it has written again.
+        // The coordinator itself deletes the records it has rewritten.
         retention_ms: Some(Retention::Unbounded),
         retention_bytes: Some(Retention::Unbounded),
         cleanup_policy: Some(CleanupPolicy::Delete),

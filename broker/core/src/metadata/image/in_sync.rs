@@ -1,4 +1,4 @@
-//! Changes of in-sync sets, as leaders ask for them.
+//! ISR changes requested by partition leaders.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ impl Image {
     ) -> Result<JudgedInSync, Refused> {
         if change.changes.len() > IN_SYNC_CHANGES_PER_COMMAND_MAX {
             return Err(Refused::LimitExceeded {
-                what: "changes of in-sync sets in one command",
+                what: "ISR changes in one command",
                 limit: IN_SYNC_CHANGES_PER_COMMAND_MAX as u64,
                 remedy: "send several commands",
             });
@@ -83,7 +83,7 @@ impl Image {
         durability: Durability,
     ) {
         let PartitionKey { topic, index } = change.partition;
-        let topic = self.topic_mut(TopicId(topic)).expect("it was judged");
+        let topic = self.topic_mut(TopicId(topic)).expect("the change was validated");
         let topic = Arc::make_mut(topic);
         let mut members: Vec<_> = change.in_sync.iter().map(|member| member.broker).collect();
         members.push(leader);
@@ -91,7 +91,7 @@ impl Image {
         members.dedup();
         let rule = ElectionRule::of(topic, durability);
         let partition = topic.partitions.get_mut(index as usize);
-        let partition = partition.expect("it was judged");
+        let partition = partition.expect("the change was validated");
         match change.resigns_for {
             Some(follower) => partition.resign(leader, follower.broker),
             None => {
@@ -99,9 +99,9 @@ impl Image {
                 partition.last_known.clear();
             }
         }
-        // A leader that is drained gives way to the first that can take over.
+        // A drained leader yields to the first replica that can take over.
         partition.elect(live, rule);
-        // Also where the set is the old one: the leader has asked, and gets an answer.
+        // Bump even if the ISR is unchanged: the leader waits for the new epoch as its response.
         partition.epoch += 1;
         topic.note_growth();
     }

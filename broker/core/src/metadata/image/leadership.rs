@@ -1,4 +1,4 @@
-//! Leadership leaves an impaired broker, and returns to preferred replicas.
+//! Moves leadership away from impaired brokers and back to preferred replicas.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ impl Image {
         broker: Peer,
         impairment: Option<Impairment>,
     ) -> Result<Applied, Refused> {
-        // Refuses the report of an earlier process.
+        // Rejects a report from an earlier registration.
         self.is_fenced(broker)?;
         let known = self.brokers.get_mut(&broker.broker);
         let Some(known) = known.filter(|known| known.impairment != impairment) else {
@@ -27,7 +27,8 @@ impl Image {
         let live = self.live_brokers_with_load();
         self.change_partitions_of(broker.broker, |partition, rule| {
             partition.elect(&live, rule);
-            // Voids pending ISR changes: leaders stop tracking an impaired follower, so none may add it.
+            // Invalidates pending ISR changes: leaders stop tracking an impaired follower, so none
+            // may add it.
             partition.epoch += 1;
         });
         Ok(Applied::ImpairmentSet)
@@ -63,8 +64,9 @@ impl Image {
 }
 
 impl Partition {
-    /// Leadership stays below the minimum ISR, where a new leader could not serve reads, and while a replica catches up,
-    /// which a damaged preferred replica must not lead.
+    /// Whether leadership should return to `broker`. It does not move below the minimum ISR, where
+    /// a new leader could not serve reads, or while a replica catches up, which must not happen
+    /// under a damaged preferred replica.
     pub(super) fn returns_to(
         &self,
         broker: BrokerId,
@@ -81,7 +83,7 @@ impl Partition {
             && !self.replicas.iter().any(catches_up)
     }
 
-    /// Removes impaired followers from the ISR, as far as it keeps its minimum size.
+    /// Removes impaired followers from the ISR, down to its minimum size.
     pub(super) fn drop_impaired(&mut self, live: &LiveBrokers, min_in_sync: u32) {
         let Some(leader) = self.leader else {
             return;
@@ -94,8 +96,9 @@ impl Partition {
         });
     }
 
-    /// No follower can catch up with a leader whose records do not reach it. A sound eligible replica then restarts the
-    /// ISR: it has all committed records, because nothing is committed below the minimum size.
+    /// No follower can catch up with a leader that cannot replicate. A healthy eligible replica
+    /// then restarts the ISR: it has all committed records, because nothing is committed below the
+    /// minimum size.
     pub(super) fn restart_isr_if_stuck(&mut self, live: &LiveBrokers, rule: ElectionRule) {
         let is_stuck = |id: &BrokerId| live.impairment(*id) == Some(Impairment::Replication);
         if self.isr.is_empty()

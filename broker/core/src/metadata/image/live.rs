@@ -15,11 +15,11 @@ pub(super) struct LiveBrokers(BTreeMap<BrokerId, LiveBroker>);
 struct LiveBroker {
     rank: Rank,
     impairment: Option<Impairment>,
-    /// Partitions that it leads; `None` if elections ignore the load.
+    /// Number of partitions that the broker leads, or `None` if the election ignores load.
     leaderships: Cell<Option<usize>>,
 }
 
-/// A leader hands over to any in-sync replica of an earlier rank.
+/// Election priority, best first. A leader yields to any in-sync replica of a better rank.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
     Full,
@@ -72,7 +72,7 @@ impl LiveBrokers {
         self.0.contains_key(&broker)
     }
 
-    /// Whether it leads as others do.
+    /// Whether the broker is live and neither drained, impaired nor recovering.
     pub(super) fn has_full(&self, broker: BrokerId) -> bool {
         self.rank(broker) == Rank::Full
     }

@@ -1,4 +1,4 @@
-//! Ends of logs, by which a leader is found where every replica may have lost records.
+//! Log end reports, used to elect a leader when every replica may have lost records.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::metadata::parts::Partition;
 use crate::metadata::refused::Refused;
 
 impl Image {
-    /// The partitions that wait for a broker to tell how far its log reaches.
+    /// Returns the partitions that wait for this broker's log end.
     pub fn awaited_log_ends(&self, broker: BrokerId) -> impl Iterator<Item = PartitionKey> {
         let awaited = self.all_partitions();
         let awaited = awaited.filter(move |(_, partition)| partition.awaits_end_of(broker));
@@ -24,12 +24,12 @@ impl Image {
     pub(super) fn take_log_ends(&mut self, told: &TellLogEnds) -> Result<Applied, Refused> {
         if told.ends.len() > LOG_ENDS_PER_COMMAND_MAX {
             return Err(Refused::LimitExceeded {
-                what: "ends of logs in one command",
+                what: "log ends in one command",
                 limit: LOG_ENDS_PER_COMMAND_MAX as u64,
                 remedy: "send several commands",
             });
         }
-        // Refuses what a process tells in whose place another one is.
+        // Rejects a report from an earlier registration.
         self.is_fenced(told.broker)?;
         let broker = told.broker.broker;
         let (live, durability) = (self.live_brokers(), self.default_durability());
@@ -40,10 +40,10 @@ impl Image {
                 continue;
             }
             let topic = self.topic_mut(TopicId(key.topic));
-            let topic = Arc::make_mut(topic.expect("its partition is known"));
+            let topic = Arc::make_mut(topic.expect("the partition exists"));
             let rule = ElectionRule::of(topic, durability);
             let partition = topic.partitions.get_mut(key.index as usize);
-            partition.expect("it is known").change(|partition| {
+            partition.expect("the partition exists").change(|partition| {
                 partition.last_known.insert(broker, Some(end));
                 partition.elect(&live, rule);
             });

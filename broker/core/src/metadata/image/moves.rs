@@ -1,4 +1,4 @@
-//! Partitions that move from brokers to others.
+//! Reassignment of partitions between brokers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -56,7 +56,7 @@ impl Image {
             let (Some(topic), Some(present)) = (topic, present) else {
                 continue;
             };
-            // A restored topic has fewer replicas than its factor says.
+            // A restored topic has fewer replicas than its replication factor.
             let wanted = present.final_replicas().len();
             let follows_brokers = self.groups_topic() == Some(topic.id)
                 && replicas.len() == self.replication_factor(None)? as usize;
@@ -91,7 +91,8 @@ impl Image {
         Ok(())
     }
 
-    /// The topic of the groups has as many replicas as there are brokers, up to a number.
+    /// Updates the groups topic's replication factor, which tracks the number of brokers up to a
+    /// limit.
     fn follow_brokers(&mut self) {
         if let Some(topic) = self.groups_topic.as_mut().map(Arc::make_mut) {
             topic.replication_factor = topic.replicas() as u32;
@@ -99,8 +100,8 @@ impl Image {
         }
     }
 
-    /// Begins moves that wait, as long as no broker has too many replicas that catch up, and ends those of which every
-    /// replica is in sync.
+    /// Starts queued reassignments while no broker has too many replicas catching up, and completes
+    /// those whose target replicas are all in sync.
     pub(super) fn go_on_moving(&mut self) {
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let mut catching_up: BTreeMap<BrokerId, usize> = BTreeMap::new();
@@ -132,7 +133,7 @@ impl Image {
                 }
                 partition.change(|partition| {
                     partition.replicas.extend(&new);
-                    // The leader must forget how far an earlier replica on the same broker had got.
+                    // The leader must forget the progress of an earlier replica on the same broker.
                     partition.leader_epoch.0 += u32::from(raises_epoch && !new.is_empty());
                     left.extend(partition.end_move(&live, rule));
                 });
@@ -162,7 +163,7 @@ impl Image {
         if may_confirm && partition.leader == Some(broker) {
             partition.change(|partition| {
                 partition.leader_epoch.0 += 1;
-                // Giving up the eligible replicas comes first: a live follower may hold more than the leader.
+                // Drop the eligible replicas first: a live follower may hold more than the leader.
                 if std::mem::take(&mut partition.eligible).is_empty() {
                     partition.loss_epoch = partition.leader_epoch;
                 }
@@ -189,7 +190,7 @@ impl Image {
 }
 
 impl Partition {
-    /// Begins or redirects a move. An empty target ends it with the present replicas.
+    /// Starts or redirects a reassignment. An empty target ends it with the current replicas.
     pub(super) fn set_target(&mut self, replicas: Vec<BrokerId>, feature_level: u32) {
         if replicas.is_empty() {
             self.moving_from.clear();
@@ -199,7 +200,7 @@ impl Partition {
         self.moving_to = replicas;
     }
 
-    /// Brokers that are to hold it and do not yet.
+    /// Returns the target replicas that have not been added yet.
     fn new_replicas(&self) -> impl Iterator<Item = BrokerId> {
         let wanted = self.moving_to.iter().copied();
         wanted.filter(|id| !self.replicas.contains(id))
@@ -209,13 +210,13 @@ impl Partition {
         self.new_replicas().next().is_some()
     }
 
-    /// Replicas that copy the log for a move.
+    /// Returns the added target replicas that are not yet in sync.
     fn catching_up(&self) -> impl Iterator<Item = BrokerId> {
         let wanted = self.moving_to.iter().copied();
         wanted.filter(|id| self.replicas.contains(id) && !self.isr.contains(id))
     }
 
-    /// Whether every replica that it is to have is in sync.
+    /// Whether all target replicas are in sync.
     pub(super) fn has_moved(&self) -> bool {
         !self.moving_to.is_empty() && self.moving_to.iter().all(|id| self.isr.contains(id))
     }
@@ -225,7 +226,8 @@ impl Partition {
         preferred.is_none() || self.leader == preferred
     }
 
-    /// Once every replica that it is to have is in sync, the others leave, and the preferred one leads. Says who has left.
+    /// If all target replicas are in sync, removes the others and elects the preferred leader.
+    /// Returns the removed replicas.
     fn end_move(&mut self, live: &LiveBrokers, rule: ElectionRule) -> Vec<BrokerId> {
         if !self.has_moved() {
             return Vec::new();
@@ -242,7 +244,8 @@ impl Partition {
         left
     }
 
-    /// Stays with as many replicas as it was to have: those that are complete, then those that it had first.
+    /// Cancels a reassignment but keeps the target's replica count, preferring replicas with all
+    /// committed records and then the original ones.
     pub(super) fn stop_moving(&mut self) {
         let wanted = self.moving_to.len();
         if wanted == 0 {

@@ -1,5 +1,5 @@
-//! Which brokers hold which partitions. What is decided here is part of what commands do: another rule needs
-//! another feature level.
+//! Replica placement. It is part of applying commands, so a different rule needs a new feature
+//! level.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::metadata::parts::Partition;
 use crate::metadata::refused::Refused;
 
 impl Image {
-    /// The replication factor of a new topic that asks for none.
+    /// Returns the replication factor of a new topic that specifies none.
     pub fn default_replication_factor(&self) -> u32 {
         (self.staying_brokers().count() as u32).clamp(1, REPLICATION_FACTOR_DEFAULT)
     }
@@ -36,13 +36,13 @@ impl Image {
         }
     }
 
-    /// Whether the cluster's rule asks for two replicas in sync, of a new topic.
+    /// Whether a new topic's default minimum ISR is two.
     pub fn wants_two_in_sync(&self, replication_factor: u32) -> bool {
         self.feature_level >= REPLICAS_LEVEL && replication_factor > 2
     }
 
-    /// The brokers that take new replicas: those that are live and not drained, or all that stay if there are not enough of
-    /// them.
+    /// Returns the brokers that accept new replicas: the live, undrained ones, or all that are not
+    /// leaving if those are too few.
     fn hosts(&self, replication_factor: u32) -> Vec<BrokerId> {
         let live = self.live_brokers();
         let all = || self.staying_brokers().map(|broker| broker.id);
@@ -53,9 +53,10 @@ impl Image {
         }
     }
 
-    /// Spreads new partitions over the brokers that take replicas: round
-    /// robin by id, in as many racks as can be, beginning where the number of topics says, so that leaders of small topics do not
-    /// all meet on one broker. Each round picks other followers, so that all brokers share the leaderships of one that stops.
+    /// Places new partitions round-robin by broker id, across as many racks as possible. The start
+    /// depends on the number of topics, so that leaders of small topics do not pile up on one
+    /// broker. Each round picks different followers, so that all brokers share the leaderships of
+    /// one that stops.
     pub(super) fn place(
         &self,
         first: u32,
@@ -97,7 +98,7 @@ impl Image {
         let mut isr: Vec<BrokerId> = present.collect();
         let leader = isr.iter().copied().min_by_key(|id| live.rank(*id));
         if isr.is_empty() {
-            // An empty log has all that is committed.
+            // An empty log trivially has all committed records.
             isr.clone_from(&replicas);
         }
         isr.sort();
@@ -131,7 +132,7 @@ impl Image {
         Ok(())
     }
 
-    /// Adds to, or takes off, the brokers' counts of replicas.
+    /// Increments or decrements the brokers' replica counts.
     pub(super) fn count_replicas(
         &mut self,
         brokers: impl IntoIterator<Item = BrokerId>,
@@ -144,9 +145,9 @@ impl Image {
         }
     }
 
-    /// The replicas of a topic's partitions, of which each is to have so many: more go to the live
-    /// brokers with the fewest, or to any if there are not enough of them; fewer leave out who is not in
-    /// sync before others, and never the leader.
+    /// Plans each partition's replicas for a new replication factor. New replicas go to the least
+    /// loaded live brokers, or to any if those are too few. Out-of-sync replicas are removed first,
+    /// and the leader never.
     pub(super) fn plan_replicas(
         &self,
         partitions: &[Partition],
@@ -182,7 +183,7 @@ impl Image {
         Ok(plan)
     }
 
-    /// Has the partitions of a topic get the replicas of a plan.
+    /// Starts the reassignments of a plan.
     pub(super) fn put_replicas(
         &mut self,
         topic: TopicId,
@@ -206,7 +207,7 @@ impl Image {
 }
 
 impl Partition {
-    /// Which of these replicas, by its place, the partition can best do without.
+    /// Returns the position of the replica that the partition needs least.
     fn least_needed(&self, replicas: &[BrokerId], is_up: impl Fn(BrokerId) -> bool) -> usize {
         let need = |id: &BrokerId| {
             let leads = self.leader == Some(*id);
@@ -220,7 +221,7 @@ impl Partition {
     }
 }
 
-/// Who holds partitions, for each of them.
+/// Returns the broker of every replica of these partitions.
 pub(super) fn holders(partitions: &[Partition]) -> impl Iterator<Item = BrokerId> {
     partitions
         .iter()

@@ -1,4 +1,4 @@
-//! Commands about producers' identities.
+//! Allocation of producer ids and epochs.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -38,8 +38,8 @@ impl Image {
         };
         let (id, epoch) = match known {
             Some(known) if known.epoch < i16::MAX => (known.id, known.epoch + 1),
-            // Its epochs are used up. Who wrote under the last of them is not fenced by a new id;
-            // that is one start of a producer in 32,768.
+            // The name is new or its epochs are exhausted. A new id does not fence the producer of
+            // the last epoch, which affects one start in 32,768.
             _ => {
                 let id = self.next_producer;
                 self.take_producer_ids(1)?;
@@ -59,12 +59,12 @@ impl Image {
         Ok(producer)
     }
 
-    /// The name whose place a new one takes; `None` while there is room for more.
+    /// Returns the name to evict for a new one, or `None` while below the limit.
     fn name_that_gives_way(&self, now_ms: i64) -> Result<Option<ProducerName>, Refused> {
         if self.named_producers.len() < NAMED_PRODUCERS_MAX {
             return Ok(None);
         }
-        // Those of which no time is known go first, the oldest before the others.
+        // Names without a recorded time go first, lowest id first.
         let unused_since = |producer: &NamedProducer| (producer.last_used_ms, producer.id);
         let names = self.named_producers.iter();
         let unused_longest = names.min_by_key(|(_, producer)| unused_since(producer));
@@ -82,7 +82,7 @@ impl Image {
         }
     }
 
-    /// Takes ids from the front; the new front, which is the end of those taken.
+    /// Reserves `count` ids and returns the exclusive end of the range.
     fn take_producer_ids(&mut self, count: u32) -> Result<ProducerId, Refused> {
         let Some(next) = self.next_producer.0.checked_add(i64::from(count)) else {
             return Err(Refused::LimitExceeded {

@@ -1,4 +1,4 @@
-//! Moves with the rules of Kafka's partition reassignments. They proceed as all moves do, see `moves.rs`.
+//! Kafka's partition reassignments. They proceed like all other moves, see `moves.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -48,7 +48,7 @@ impl Image {
         let mut held: BTreeMap<BrokerId, usize> =
             self.brokers().map(|it| (it.id, it.replicas)).collect();
         for (key, target) in &targets {
-            let partition = self.partition(*key).expect("it was validated");
+            let partition = self.partition(*key).expect("the reassignment was validated");
             for new in target.iter().filter(|id| !partition.replicas.contains(id)) {
                 let held = held.entry(*new).or_default();
                 *held += 1;
@@ -61,7 +61,7 @@ impl Image {
         let (before, level) = (self.clone(), self.feature_level);
         let mut resized = BTreeSet::new();
         for (key, target) in targets {
-            let partition = self.partition_mut(key).expect("it was validated");
+            let partition = self.partition_mut(key).expect("the reassignment was validated");
             if target.len() != partition.final_replicas().len() {
                 resized.insert(TopicId(key.topic));
             }
@@ -85,10 +85,11 @@ impl Image {
         })
     }
 
-    /// Sets a topic's factor to that of its smallest partition, which the default minimum ISR then follows.
+    /// Sets a topic's replication factor to its partitions' smallest replica count. The default
+    /// minimum ISR follows it.
     fn update_factor(&mut self, id: TopicId) {
         let revision = self.next_revision();
-        let topic = Arc::make_mut(self.topic_mut(id).expect("it was validated"));
+        let topic = Arc::make_mut(self.topic_mut(id).expect("the reassignment was validated"));
         let factors = topic.partitions.iter().map(|it| it.final_replicas().len());
         topic.replication_factor = factors.min().expect("a topic has partitions") as u32;
         topic.two_in_sync &= topic.replication_factor > 2;
@@ -99,9 +100,9 @@ impl Image {
 }
 
 impl Partition {
-    /// The move in progress, if it adds or removes a replica.
+    /// Returns the move in progress, if it adds or removes a replica.
     pub fn reassignment(&self) -> Option<Reassignment> {
-        // Without a record of the origin, the replicas that still copy the log count as new.
+        // If the original replicas were not recorded, treat the out-of-sync ones as new.
         let origin = match self.moving_from.is_empty() {
             true => &self.isr,
             false => &self.moving_from,

@@ -13,14 +13,17 @@ use crate::metadata::command::REPAIR_LEVEL;
 use crate::metadata::refused::Refused;
 use crate::metadata::repair::{Condition, Repair, ReportReplicas};
 
-/// Other in-sync replicas that a damaged one needs before it is discarded, if the partition has that many.
+/// Number of other in-sync replicas required before a damaged one is discarded, if the partition
+/// has that many.
 const COPIES_BEFORE_DISCARD: usize = 2;
 
 impl Image {
-    /// The next step for a broker's replica in this condition; `None` if there is nothing to do, or it has to wait.
+    /// Returns the next repair step for a broker's replica in this condition, or `None` if there is
+    /// nothing to do yet.
     ///
-    /// A damaged replica still holds most records and takes new ones. It therefore stays in sync until enough others are.
-    /// Meanwhile it does not lead while a replica catches up, which may need the damaged range.
+    /// A damaged replica still holds most records and accepts new ones, so it stays in the ISR
+    /// until enough others are in sync. Meanwhile it does not lead while a replica catches up,
+    /// since that replica may need the damaged range.
     pub fn repair(
         &self,
         key: PartitionKey,
@@ -72,7 +75,7 @@ impl Image {
                 remedy: "send several commands",
             });
         }
-        // Refuses the report of an earlier process.
+        // Rejects a report from an earlier registration.
         self.is_fenced(report.broker)?;
         let broker = report.broker.broker;
         let (live, durability) = (self.live_brokers(), self.default_durability());
@@ -83,11 +86,11 @@ impl Image {
                 continue;
             };
             let topic = self.topic_mut(TopicId(key.topic));
-            let topic = Arc::make_mut(topic.expect("its partition is known"));
+            let topic = Arc::make_mut(topic.expect("the partition exists"));
             let rule = ElectionRule::of(topic, durability);
             let partition = topic.partitions.get_mut(key.index as usize);
             partition
-                .expect("it is known")
+                .expect("the partition exists")
                 .change(|partition| match step {
                     Repair::GiveWay => partition.lead_by_another(&live),
                     Repair::TakeOffline => {
@@ -99,7 +102,7 @@ impl Image {
                     }
                     Repair::BringOnline => {
                         partition.offline.retain(|id| *id != broker);
-                        // The leader must forget how far the discarded log reached.
+                        // The leader must forget the discarded replica's progress.
                         partition.leader_epoch.0 += 1;
                     }
                     Repair::Discard => {}

@@ -12,7 +12,8 @@ use crate::metadata::election::{ElectLeaders, Election, ElectionKind};
 use crate::metadata::refused::Refused;
 
 impl Image {
-    /// The result that an election would have now; `None` if the partition does not exist.
+    /// Returns the result that an election would have now, or `None` if the partition does not
+    /// exist.
     pub fn election(&self, key: PartitionKey, kind: ElectionKind) -> Option<Election> {
         let min_in_sync = self.topic_by_id(TopicId(key.topic))?.min_in_sync();
         let (partition, live) = (self.partition(key)?, self.live_brokers());
@@ -46,7 +47,7 @@ impl Image {
             let Some(Election::Winner(winner)) = self.election(key, elect.kind) else {
                 continue;
             };
-            let partition = self.partition_mut(key).expect("it has a winner");
+            let partition = self.partition_mut(key).expect("a partition with a winner exists");
             partition.change(|partition| match elect.kind {
                 ElectionKind::Preferred => partition.lead_by_preferred(&live),
                 ElectionKind::Unclean => partition.lead_alone(winner),

@@ -1,4 +1,4 @@
-//! The image of a cluster that is rebuilt from a snapshot of another and from its tier.
+//! Builds the image of a cluster that is restored from another cluster's snapshot and tier.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,22 +14,22 @@ use crate::metadata::parts::{Cluster, Partition, Topic};
 use crate::metadata::tier::{RestoredFrom, TierHead};
 
 impl Image {
-    /// The image of a new cluster with the topics of `snapshot`, which another cluster wrote.
+    /// Builds the image of a new cluster with the topics of another cluster's `snapshot`.
     ///
-    /// It has no brokers, and no partition has a replica: the first broker that registers, which
-    /// must be the one of `cluster.first_storage`, is made the only replica and the leader of every
-    /// partition by its registration. That needs no command of its own, so no restored cluster is
-    /// ever without a leader once a broker is in it, and its data directory can be filled before.
-    /// Replication factors stay what they were.
+    /// The image has no brokers and no replicas. The first broker to register, which must own
+    /// `cluster.first_storage`, becomes the only replica and leader of every partition as part of
+    /// its registration. A restored cluster with a broker is thus never leaderless, and the data
+    /// directory can be filled beforehand. Replication factors are unchanged.
     ///
-    /// Heads of the tier are for the caller to find and to set, see [`Image::set_tier_head`].
-    /// Leader epochs rise, so that what is written here is told from what the old cluster wrote
-    /// behind the snapshot. Producer ids are handed out from `next_producer_min` or what the
-    /// snapshot says, whichever is higher; name those behind the highest id in the tier. Names of
-    /// producers are forgotten, because their epochs may have risen since: each gets a new id, with
-    /// nothing to be told from, when it is next used. So are consumer groups, whose topic is not in
-    /// the tier, and topic defaults, which the first broker sets anew. Tombstones stay with the old
-    /// cluster, whose objects are not this one's to delete.
+    /// The caller finds and sets the tier heads, see [`Image::set_tier_head`]. Leader epochs are
+    /// bumped to distinguish new writes from those that the old cluster made after the snapshot.
+    /// Producer ids start at `next_producer_min` or the snapshot's next id, whichever is higher;
+    /// pass a value above the highest id in the tier.
+    ///
+    /// Named producers are dropped, because their epochs may have risen since; each gets a fresh id
+    /// on its next use. So are consumer groups, whose topic is not tiered, and topic defaults,
+    /// which the first broker sets again. Deleted topics stay with the old cluster, whose objects
+    /// this one must not delete.
     pub fn restored(snapshot: Image, cluster: Cluster, next_producer_min: ProducerId) -> Image {
         let restored_from = snapshot.cluster.map(|old| RestoredFrom {
             cluster: old.id,
@@ -60,8 +60,8 @@ impl Image {
         }
     }
 
-    /// Puts a topic in as another image has it, without replicas. One of the same id or name gives way; the id of one
-    /// that had the name is returned. For images that no backend has.
+    /// Copies a topic from another image, without replicas. It replaces any topic with the same id
+    /// or name; the id of one displaced by name is returned. Only for images that no backend owns.
     pub fn take_topic(&mut self, topic: &Topic) -> Option<TopicId> {
         self.forget_topic(topic.id);
         let namesake = self.topic(&topic.name).map(|namesake| namesake.id);
@@ -90,23 +90,23 @@ impl Image {
         self.next_producer
     }
 
-    /// Leaves a topic out, without a tombstone. For images that no backend has.
+    /// Removes a topic without a deleted-topic marker. Only for images that no backend owns.
     pub fn forget_topic(&mut self, id: TopicId) {
         if let Some(name) = self.names.remove(&id) {
             self.topics.remove(&name);
         }
     }
 
-    /// Names what the tier holds of a partition, in an image that no backend has yet. Raises the
-    /// leader epoch above the head's, which may be of a leadership that the snapshot did not see.
-    /// `false`, and nothing has changed, if there is no such partition, or the head cannot be one:
-    /// it ends before it starts, or no epoch can follow its own.
+    /// Sets a partition's tier head, in an image that no backend owns yet. Raises the leader epoch
+    /// above the head's, which may be newer than the snapshot. Returns `false` and changes nothing
+    /// if the partition does not exist or the head is invalid: it ends before it starts, or its
+    /// epoch is too high.
     #[must_use]
     pub fn set_tier_head(&mut self, key: PartitionKey, head: TierHead) -> bool {
         let Some(partition) = self.partition_mut(key) else {
             return false;
         };
-        // Many more have to fit behind the one that follows.
+        // Leave room for many later epochs.
         if head.start > head.end || head.leader_epoch.0 > NUMBER_MAX / 2 {
             return false;
         }

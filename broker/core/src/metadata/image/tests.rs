@@ -1,4 +1,4 @@
-//! What commands do, and why they are refused.
+//! Effects and rejections of metadata commands.
 
 mod defaults;
 mod disruption;
@@ -32,7 +32,7 @@ fn create_topic(image: &mut Image, topic: &str, number: u128, partitions: u32) {
         .unwrap();
 }
 
-/// A refused command gives that reason and changes nothing.
+/// Asserts that a command is rejected with this reason and changes nothing.
 fn refused(image: &Image, command: Command, reason: &str, message: &str) {
     let mut after = image.clone();
     let error = after.apply(&command).unwrap_err();

@@ -1,4 +1,4 @@
-//! Commands about the tier.
+//! Commands for tier heads, tier deletion and adoption.
 
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
@@ -19,7 +19,7 @@ impl Image {
     ) -> Result<JudgedHeads, Refused> {
         if commit.heads.len() > TIER_HEADS_PER_COMMAND_MAX {
             return Err(Refused::LimitExceeded {
-                what: "tier heads of one command",
+                what: "tier heads in one command",
                 limit: TIER_HEADS_PER_COMMAND_MAX as u64,
                 remedy: "send several commands",
             });
@@ -76,7 +76,7 @@ impl Image {
 
     fn put_tier_head(&mut self, key: PartitionKey, head: TierHead) {
         let partition = self.partition_mut(key);
-        partition.expect("it was judged").tier = Some(head);
+        partition.expect("the head was validated").tier = Some(head);
     }
 
     pub(super) fn confirm_tier_deleted(&mut self, id: TopicId) -> Applied {

@@ -1,4 +1,4 @@
-//! Commands about topics.
+//! Creating, updating and deleting topics.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,10 +25,10 @@ use crate::metadata::topic_config::TopicConfig;
 use crate::names::TopicName;
 
 impl Image {
-    /// Names of topics that somebody may have meant, nearest first: of the same name elsewhere, and
-    /// of similar names in the same namespace. Looks at a bounded number of topics.
+    /// Suggests topic names, closest first: the same name in other namespaces, and similar names in
+    /// the same namespace. Compares a bounded number of topics.
     pub fn nearest_topics(&self, name: &TopicName) -> Vec<String> {
-        // A third of the letters may be wrong; else everything is like everything.
+        // Allow at most a third of the letters to differ, or every name would match.
         let distance_max = (name.name().len() / 3).clamp(1, 4);
         let first = self
             .topics
@@ -138,7 +138,8 @@ impl Image {
         Ok(())
     }
 
-    /// Lists of throttled replicas are the only long values, so most commands count nothing.
+    /// Enforces the cluster's limit on long values. Only lists of throttled replicas are long, so
+    /// most commands skip the sum.
     fn check_kafka_values(&self, id: TopicId, config: &TopicConfig) -> Result<(), Refused> {
         let own = config.kafka.long_bytes();
         let others = self.topics().filter(|topic| topic.id != id);
@@ -171,7 +172,7 @@ impl Image {
         } = update;
         let name = self.names.get(id);
         let name = name.ok_or(Refused::TopicNotFound { id: *id })?.clone();
-        let topic = self.topic(&name).expect("names leads to topics");
+        let topic = self.topic(&name).expect("the id index matches the topics");
         if topic.revision != *expected {
             let (expected, actual) = (*expected, topic.revision);
             return Err(Refused::RevisionMismatch { expected, actual });
@@ -189,7 +190,7 @@ impl Image {
             return Err(Refused::PartitionsShrink { present, asked });
         }
         let config_changed = topic.config != *config;
-        // A restored topic has fewer replicas than its factor says.
+        // A restored topic has fewer replicas than its replication factor.
         let factors = [topic.replication_factor, topic.replicas() as u32];
         let factor_changed =
             factor_asked.is_some_and(|asked| match self.feature_level >= KAFKA_LEVEL {
@@ -213,7 +214,7 @@ impl Image {
         }
         self.count_replicas(holders(&added), usize::saturating_add);
         let revision = self.next_revision();
-        let topic = self.topics.get_mut(&name).expect("names leads to topics");
+        let topic = self.topics.get_mut(&name).expect("the id index matches the topics");
         let topic = Arc::make_mut(topic);
         topic.partitions.extend(added);
         topic.config = config.clone();
@@ -236,10 +237,10 @@ impl Image {
             .clone();
         let heads = self.tier_heads(&name);
         self.check_new_tombstone(heads.len())?;
-        let topic = self.topics.remove(&name).expect("names leads to topics");
+        let topic = self.topics.remove(&name).expect("the id index matches the topics");
         self.names.remove(&id);
         self.count_replicas(holders(&topic.partitions), usize::saturating_sub);
-        // Others may have waited for its replicas.
+        // Queued moves may have been waiting for this topic's replicas to catch up.
         self.go_on_moving();
         if self.feature_level >= GROUPS_LEVEL {
             let epochs = topic
@@ -275,7 +276,7 @@ impl Image {
                 remedy: "bring back the brokers that hold replicas of them, and the tier",
             });
         }
-        // Without heads nothing is added, and nothing has to be counted.
+        // A topic without heads adds nothing, so skip the sum.
         let present = || self.tombstones.values().map(|gone| gone.heads.len());
         if heads > 0 && present().sum::<usize>() + heads > TOMBSTONE_HEADS_MAX {
             return Err(Refused::LimitExceeded {
@@ -287,7 +288,7 @@ impl Image {
         Ok(())
     }
 
-    /// The heads of a topic's partitions, by number.
+    /// Returns a topic's tier heads by partition index.
     fn tier_heads(&self, name: &TopicName) -> BTreeMap<u32, TierHead> {
         let partitions = self.topic(name).map(|topic| &topic.partitions);
         let numbered = (0..).zip(partitions.into_iter().flatten());
@@ -306,7 +307,7 @@ impl Image {
         self.drop_confirmed(id)
     }
 
-    /// Drops the tombstone if nothing is left of the topic anywhere.
+    /// Drops the deleted-topic marker once all brokers and the tier have confirmed.
     pub(super) fn drop_confirmed(&mut self, id: TopicId) -> Applied {
         let is_gone = |tombstone: &Tombstone| tombstone.brokers.is_empty() && !tombstone.tiered;
         let last = self.tombstones.get(&id).is_some_and(is_gone);

@@ -18,7 +18,6 @@ pub struct KafkaKey {
 }
 
 impl KafkaKey {
-    /// The key of this name.
     pub fn find(name: &str) -> Option<&'static KafkaKey> {
         KAFKA_KEYS.iter().find(|key| key.name == name)
     }

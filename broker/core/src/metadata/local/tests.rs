@@ -1,4 +1,4 @@
-//! Crash images: power loss after every call, damage at every byte.
+//! Crash images: power loss after every call, and corruption at every byte.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ fn open(disk: &SimDisk) -> Result<LocalBackend, MetadataError> {
     LocalBackend::open(Arc::new(disk.clone()))
 }
 
-/// A broker's first minutes.
+/// The commands of a broker's first minutes.
 fn commands(topics: u128) -> Vec<Command> {
     let mut commands = vec![form(), register(1, &[1])];
     for number in 1..=topics {
@@ -49,7 +49,7 @@ fn log(disk: &SimDisk) -> Vec<u8> {
     disk.read(Path::new(LOG)).unwrap()
 }
 
-/// Opening is refused, and the error names the file.
+/// Asserts that opening fails with an error that names the file.
 fn refuses(disk: &SimDisk, file: &str) -> String {
     let before = disk.files();
     let error = open(disk).unwrap_err();
@@ -57,11 +57,11 @@ fn refuses(disk: &SimDisk, file: &str) -> String {
         panic!("it is {error}");
     };
     assert_eq!(path, Path::new(file));
-    assert_eq!(disk.files(), before, "what is refused is left alone");
+    assert_eq!(disk.files(), before, "a failed open changes no file");
     error.to_string()
 }
 
-/// Opens, and finds just this image; so does the next open.
+/// Asserts that this open and the next both yield exactly this image.
 fn finds(disk: &SimDisk, image: &Image) -> MetadataReport {
     let backend = open(disk).unwrap();
     assert_eq!(backend.image().as_ref(), image);
@@ -72,7 +72,7 @@ fn finds(disk: &SimDisk, image: &Image) -> MetadataReport {
         replayed: again.report().replayed,
         ..MetadataReport::default()
     };
-    assert_eq!(again.report(), &quiet, "what was repaired stays repaired");
+    assert_eq!(again.report(), &quiet, "the repair is durable");
     report
 }
 
@@ -126,8 +126,8 @@ fn commands_proposed_together_are_judged_one_by_one() {
     finds(&disk.crash(Survival::Nothing), backend.image());
 }
 
-/// Runs commands, and power fails after every call: what was acknowledged is there, and what is
-/// there is some prefix of what was proposed.
+/// Runs commands with a power failure after every call. The recovered state must be a prefix of the
+/// proposals that includes everything acknowledged.
 fn survives_power_loss_at_every_call(topics: u128, compact_bytes: u64) -> usize {
     let disk = SimDisk::new(7);
     disk.keep_images();
@@ -384,7 +384,7 @@ fn damage_to_one_slot_of_the_mark_changes_nothing() {
         lost += u64::from(finds(&damaged, &image).mark_slot_lost);
     }
     assert_eq!(lost, 80, "each byte of both slots counts");
-    // A crash while one is written leaves it torn.
+    // A crash during a slot write leaves that slot torn.
     for len in 0..mark.len() as u64 {
         let damaged = disk.snapshot();
         damaged.truncate(Path::new(MARK), len);
@@ -437,7 +437,7 @@ fn a_torn_write_above_the_mark_is_cut_with_a_report() {
         flipped.put(Path::new(LOG), &[&whole[..], &tail[..]].concat());
         finds(&flipped, &image);
     }
-    // Whole, but never acknowledged: it may stay.
+    // A complete but unacknowledged entry may be kept.
     disk.put(Path::new(LOG), &[whole, next].concat());
     let mut with_next = Image::clone(&image);
     with_next.apply(&allocate(7)).unwrap();
@@ -495,7 +495,7 @@ fn after_a_failed_sync_nothing_more_is_accepted() {
             backend.propose(command),
             Err(MetadataError::Failed)
         ));
-        assert_eq!(backend.image(), &before, "nobody is shown what may be lost");
+        assert_eq!(backend.image(), &before, "changes that may be lost are not published");
     }
 }
 
@@ -503,7 +503,7 @@ fn after_a_failed_sync_nothing_more_is_accepted() {
 fn compaction_keeps_the_image_and_waits_while_the_disk_is_full() {
     let disk = SimDisk::new(1);
     drop(filled(&disk, 3));
-    // A log that was just made goes by the name that it had while it was new.
+    // Reopen, because fault injection knows a newly created log by its temporary name.
     let mut backend = open(&disk).unwrap();
     backend.log.compact_bytes = 0;
     let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG_NEW).full());
@@ -526,7 +526,7 @@ fn a_compaction_that_fails_takes_nothing_back_but_ends_the_backend() {
     for op in [SimOp::Sync, SimOp::Rename, SimOp::SyncDir] {
         let disk = SimDisk::new(1);
         drop(filled(&disk, 3));
-        // A log that was just made goes by the name that it had while it was new.
+        // Reopen, because fault injection knows a newly created log by its temporary name.
         let mut backend = open(&disk).unwrap();
         backend.log.compact_bytes = 0;
         let fault = match op {

@@ -4,24 +4,24 @@ use headwater_log::{crc32c, crc32c_append};
 
 use crate::limits::{IMAGE_BYTES_MAX, QUORUM_ENTRY_BYTES_MORE};
 
-/// Bytes before a frame's message: length of the message (u32), CRC-32C (u32) of everything else
-/// in the frame, number (u64). Little-endian.
+/// Size of a frame header: message length (u32), CRC-32C (u32) of the rest of the frame, and number
+/// (u64). Little-endian.
 pub(crate) const FRAME_HEADER_BYTES: usize = 16;
-/// Bytes before the first frame: magic, format version (u32), generation (u64), CRC-32C (u32).
+/// Size of the file header: magic, format version (u32), generation (u64) and CRC-32C (u32).
 pub(super) const FILE_HEADER_BYTES: usize = 24;
 const MAGIC: &[u8; 8] = b"HWMETALG";
 
-/// Whose metadata a data directory holds: the format version of its log.
+/// The format version of a metadata log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Format {
-    /// One broker's, which is alone. A frame's number is the revision of the image after it.
+    /// A standalone broker's log. A frame's number is the image's revision after it.
     Alone = 1,
-    /// Several brokers', as one of them knows it. A frame's number is its place in the quorum's log.
+    /// One broker's copy of the Raft log. A frame's number is its Raft index.
     Quorum = 2,
 }
 
 impl Format {
-    /// The newest that this program reads.
+    /// The newest format that this build can read.
     pub(super) const NEWEST: Format = Format::Quorum;
 
     pub(super) fn of(version: u32) -> Option<Format> {
@@ -31,7 +31,7 @@ impl Format {
     }
 }
 
-/// A frame whose checksum is right.
+/// A frame with a valid checksum.
 pub(crate) struct Frame<'a> {
     pub(crate) number: u64,
     pub(crate) message: &'a [u8],
@@ -43,7 +43,7 @@ impl Frame<'_> {
     }
 }
 
-/// Adds a frame.
+/// Appends a frame to `bytes`.
 pub(crate) fn push_frame(bytes: &mut Vec<u8>, number: u64, message: &[u8]) {
     let len = u32::try_from(message.len()).expect("messages are bounded below 4 GiB");
     bytes.extend(len.to_le_bytes());
@@ -52,8 +52,8 @@ pub(crate) fn push_frame(bytes: &mut Vec<u8>, number: u64, message: &[u8]) {
     bytes.extend(message);
 }
 
-/// Reads the frame at the start of `bytes`; what is wrong, if there is none. No frame is empty, so
-/// zeros are none.
+/// Reads the frame at the start of `bytes`, or returns why it is invalid. Frames are never empty,
+/// so zeros are invalid.
 pub(super) fn read_frame(
     bytes: &[u8],
     message_bytes_max: usize,
@@ -80,7 +80,7 @@ fn frame_crc(len: u32, number: u64, message: &[u8]) -> u32 {
     crc32c_append(crc, message)
 }
 
-/// A whole new log: header, and a snapshot as the first frame.
+/// Encodes a new log: the header, and a snapshot as the first frame.
 pub(super) fn new_log(format: Format, generation: u64, number: u64, snapshot: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     bytes.extend(MAGIC);
@@ -89,13 +89,13 @@ pub(super) fn new_log(format: Format, generation: u64, number: u64, snapshot: &[
     bytes.extend(crc32c(&bytes).to_le_bytes());
     assert!(
         snapshot.len() <= IMAGE_BYTES_MAX + QUORUM_ENTRY_BYTES_MORE,
-        "the bounds of an image's parts bound the image"
+        "the limits on an image's parts bound its size"
     );
     push_frame(&mut bytes, number, snapshot);
     bytes
 }
 
-/// The header of a log: its format version and generation.
+/// Reads a log's header and returns its format version and generation.
 pub(super) fn read_header(bytes: &[u8]) -> Result<(u32, u64), &'static str> {
     let cut = "the header is cut short";
     let (covered, rest) = bytes.split_at_checked(FILE_HEADER_BYTES - 4).ok_or(cut)?;

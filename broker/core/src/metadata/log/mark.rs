@@ -1,4 +1,4 @@
-//! The mark: how much of which metadata log is on the medium, in two slots.
+//! The sync mark: records how much of which log generation is durable, in two alternating slots.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -7,39 +7,37 @@ use headwater_log::{Disk, DiskFile, crc32c};
 
 use crate::metadata::error::MetadataError;
 
-/// Distance of the slots, in bytes: no sector or page holds both.
+/// Distance between the slots, so that no sector or page holds both.
 const SLOT_SPACING_BYTES: u64 = 4096;
-/// Magic, format version (u32), sequence (u64), generation (u64), end (u64), CRC-32C (u32).
-/// Little-endian.
+/// Size of a slot: magic, format version (u32), sequence (u64), generation (u64), end (u64),
+/// CRC-32C (u32). Little-endian.
 const SLOT_BYTES: usize = 40;
 const FORMAT_VERSION: u32 = 1;
 const MAGIC: &[u8; 8] = b"HWMETAMK";
 
-/// Everything of a log below `end` is on the medium.
+/// States that a log is durable up to `end`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Mark {
-    /// Rises with every write; its last bit says which slot.
+    /// Incremented on every write. The lowest bit selects the slot.
     sequence: u64,
-    /// Which log.
+    /// Generation of the log that the mark applies to.
     pub(crate) generation: u64,
-    /// In bytes.
+    /// Byte position in the log.
     pub(crate) end: u64,
 }
 
-/// What a mark file says.
+/// The result of reading the mark file.
 pub(crate) enum MarkState {
     /// There is no file, or neither slot can be read.
     None,
-    /// The newest slot that can be read.
+    /// The newest readable slot.
     Some {
-        /// The mark.
         mark: Mark,
         /// The other slot cannot be read.
         slot_lost: bool,
     },
 }
 
-/// The mark file, open.
 pub(crate) struct MarkFile {
     file: Arc<dyn DiskFile>,
     path: &'static Path,
@@ -47,7 +45,7 @@ pub(crate) struct MarkFile {
 }
 
 impl MarkFile {
-    /// Opens the file, making it if it is not there, and reads it.
+    /// Opens and reads the file, creating it if it is missing.
     pub(crate) fn open(
         disk: &dyn Disk,
         path: &'static Path,
@@ -55,7 +53,7 @@ impl MarkFile {
         let file = disk
             .open(path, true)
             .map_err(MetadataError::io("open", path))?;
-        // What an earlier process wrote and did not sync counts once it is on the medium.
+        // Make an earlier process's unsynced writes durable before relying on them.
         file.sync().map_err(MetadataError::io("sync", path))?;
         let mut slots = [None, None];
         for (slot, position) in slots.iter_mut().zip([0, SLOT_SPACING_BYTES]) {
@@ -88,12 +86,12 @@ impl MarkFile {
         ))
     }
 
-    /// What the file says.
+    /// Returns the current mark.
     pub(crate) fn mark(&self) -> Mark {
         self.mark
     }
 
-    /// Moves the mark, durably, in the slot that does not hold the present one.
+    /// Durably writes a new mark to the slot that does not hold the current one.
     pub(crate) fn write(&mut self, generation: u64, end: u64) -> Result<(), MetadataError> {
         let mark = Mark {
             sequence: self.mark.sequence + 1,
@@ -110,7 +108,7 @@ impl MarkFile {
         Ok(())
     }
 
-    /// The same in both slots, so that either alone says so.
+    /// Writes the mark to both slots, so that either one suffices.
     pub(crate) fn write_both(&mut self, generation: u64, end: u64) -> Result<(), MetadataError> {
         self.write(generation, end)?;
         self.write(generation, end)
@@ -128,7 +126,7 @@ fn slot(mark: Mark) -> Vec<u8> {
     bytes
 }
 
-/// A slot whose checksum is right: its format version and what it says.
+/// Decodes a slot into its format version and mark, if the checksum is valid.
 fn read_slot(bytes: &[u8]) -> Option<(u32, Mark)> {
     let (covered, crc) = bytes.split_last_chunk::<4>()?;
     let (magic, rest) = covered.split_first_chunk::<8>()?;

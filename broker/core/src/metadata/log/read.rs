@@ -1,50 +1,50 @@
-//! Reading a log: the entries that it holds, or why it must not be used.
+//! Parses and validates a metadata log.
 
 use super::frame::{FILE_HEADER_BYTES, Format, Frame, read_frame, read_header};
 use crate::limits::{COMMAND_BYTES_MAX, IMAGE_BYTES_MAX, QUORUM_ENTRY_BYTES_MORE};
 use crate::metadata::error::MetadataError;
 
-/// The file that is read.
+/// Path of the log, relative to the data directory.
 pub(crate) const LOG: &str = "metadata/log";
-/// What to do about damage below the mark.
+/// The remedy for damage below the sync mark.
 pub(crate) const REMEDY: &str = "acknowledged changes may be missing, so the broker does not \
                                  start: restore the data directory from a copy, or keep it for \
                                  rescue and start with an empty one";
 
-/// What a log holds.
+/// The parsed contents of a log.
 pub(crate) struct Contents<'a> {
     pub(crate) format: Format,
     pub(super) generation: u64,
-    /// What the log begins with.
+    /// The first frame of the log.
     pub(crate) snapshot: Entry<'a>,
-    /// In order; the number of each is one more than that of the one before.
+    /// In order, with consecutive numbers.
     pub(crate) entries: Vec<Entry<'a>>,
-    /// Where the entries begin.
+    /// File position of the first entry.
     pub(super) snapshot_end: usize,
-    /// Where the last whole entry ends.
+    /// File position after the last complete entry.
     pub(super) end: usize,
 }
 
-/// An entry, or the snapshot before them all.
+/// An entry, or the initial snapshot.
 pub(crate) struct Entry<'a> {
-    /// Where it begins in the file, in bytes.
+    /// Byte position in the file.
     position: usize,
     pub(crate) frame: Frame<'a>,
 }
 
 impl Entry<'_> {
-    /// It makes no sense, although its checksum is right.
+    /// Returns the error for an entry with a valid checksum but invalid contents.
     pub(crate) fn damaged(&self, detail: &str) -> MetadataError {
         damaged(LOG, self.position, detail)
     }
 
-    /// Where it ends in the file, in bytes.
+    /// Returns the file position after the entry.
     pub(super) fn end(&self) -> u64 {
         (self.position + self.frame.len()) as u64
     }
 }
 
-/// A newer program wrote the log.
+/// Returns the error for a log written by a newer version.
 pub(crate) fn newer(what: &'static str, found: u64, known: u64) -> MetadataError {
     MetadataError::Newer {
         path: LOG.into(),
@@ -54,14 +54,14 @@ pub(crate) fn newer(what: &'static str, found: u64, known: u64) -> MetadataError
     }
 }
 
-/// Which part of a log is marked as synced.
+/// The part of a log that the sync mark covers.
 pub(super) struct Marked {
     pub(super) generation: u64,
     pub(super) end: u64,
 }
 
-/// Reads a whole log. Below the mark everything must be right; the first thing above it that is
-/// not ends the log.
+/// Parses a whole log. Everything below the sync mark must be valid. Above it, the first invalid
+/// frame ends the log.
 pub(super) fn read<'a>(bytes: &'a [u8], marked: &Marked) -> Result<Contents<'a>, MetadataError> {
     let wrong = |position: usize, detail: &str| damaged(LOG, position, detail);
     let (version, generation) = read_header(bytes).map_err(|detail| wrong(0, detail))?;
@@ -118,8 +118,8 @@ fn follows(frame: Frame<'_>, last: u64) -> Result<Frame<'_>, &'static str> {
     }
 }
 
-/// Everything below this was synced. A log that is one generation ahead of the mark was put in
-/// place when it had been synced, and the stop came before the mark could say so.
+/// Returns the position below which everything was synced. A log one generation ahead of the mark
+/// was synced and installed, but the process stopped before updating the mark.
 fn marked_end(generation: u64, snapshot_end: usize, marked: &Marked) -> Result<usize, String> {
     if Some(generation) == marked.generation.checked_add(1) {
         return Ok(snapshot_end);
@@ -139,12 +139,12 @@ fn marked_end(generation: u64, snapshot_end: usize, marked: &Marked) -> Result<u
     }
 }
 
-/// What the log says makes no sense, although its checksums are right.
+/// Returns the error for a log with valid checksums but inconsistent contents.
 pub(crate) fn unreadable(detail: &str) -> MetadataError {
     damaged(LOG, 0, detail)
 }
 
-/// Something that was acknowledged cannot be read.
+/// Returns the error for acknowledged data that cannot be read.
 pub(crate) fn damaged(path: &str, position: usize, detail: &str) -> MetadataError {
     MetadataError::Damaged {
         path: path.into(),

@@ -1,4 +1,4 @@
-//! The persisted form of what a broker is there for.
+//! The persisted form of admin states, racks and disruption tokens.
 
 use prost::UnknownEnumValue;
 

@@ -22,14 +22,13 @@ use crate::names::TopicName;
 use crate::pb::metadata as pb;
 
 impl Image {
-    /// The image in its persisted form, see `docs/format/metadata.md`. Equal images have equal
-    /// bytes.
+    /// Encodes the image, see `docs/format/metadata.md`. The encoding is deterministic.
     pub fn encode(&self) -> Vec<u8> {
         encode_image(self)
     }
 
-    /// Reads what [`Image::encode`] wrote. Never trusts: ids, names, numbers and references are
-    /// checked again.
+    /// Decodes the output of [`Image::encode`], revalidating all ids, names, numbers and
+    /// references.
     pub fn decode(bytes: &[u8]) -> Result<Image, WireError> {
         decode_image(bytes)
     }
@@ -105,7 +104,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
             known,
         });
     }
-    // Numbers that rise by one must have room to, see `NUMBER_MAX`.
+    // Counters need headroom to grow, see `NUMBER_MAX`.
     let numbers = [message.next_broker, message.first_leader_epoch];
     if message.revision > u64::from(NUMBER_MAX) << 32
         || numbers.iter().any(|number| *number > NUMBER_MAX)

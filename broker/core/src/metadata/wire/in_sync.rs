@@ -1,4 +1,4 @@
-//! The persisted form of changed in-sync sets, and of brokers under one registration.
+//! The persisted form of ISR changes and broker registrations.
 
 use headwater_record::LeaderEpoch;
 

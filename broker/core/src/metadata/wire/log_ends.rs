@@ -1,4 +1,4 @@
-//! The persisted form of how far logs reach.
+//! The persisted form of log ends.
 
 use headwater_record::{LeaderEpoch, Offset};
 

@@ -85,7 +85,7 @@ static KAFKA_VALUES: [(&str, &str); 5] = [
     ("retention.ms", "0"),
 ];
 
-/// Heads of few partitions, so that some follow others.
+/// Heads of only a few partitions, so that some have a valid parent.
 fn head_commit() -> impl Strategy<Value = TierHeadCommit> {
     let head = (1..6_u64, 0..3_u32, 0..4_u64, 0..20_u64);
     let head = head.prop_map(|(number, leader_epoch, start, end)| TierHead {
@@ -168,7 +168,7 @@ fn addresses() -> impl Strategy<Value = BTreeMap<String, String>> {
     proptest::collection::btree_map("[a-c]", "[a-c]:[1-9]", 0..3)
 }
 
-/// Commands about few things, so that they meet.
+/// Commands over a small set of ids, so that they interact.
 fn command() -> impl Strategy<Value = Command> {
     let topics = 0..5_u128;
     prop_oneof![
@@ -277,12 +277,12 @@ fn apply_all(image: &mut Image, commands: &[Command]) {
 
 proptest! {
     #[test]
-    fn every_command_reads_back_as_it_was(command in command()) {
+    fn every_command_round_trips(command in command()) {
         prop_assert_eq!(decode_command(&encode_command(&command)), Ok(command));
     }
 
     #[test]
-    fn the_same_commands_lead_to_the_same_bytes_also_over_a_snapshot(
+    fn the_same_commands_yield_the_same_bytes_across_a_snapshot(
         commands in proptest::collection::vec(command(), 0..60),
         cut in 0..60_usize,
     ) {

@@ -1,4 +1,4 @@
-//! The persisted form of new heads in the tier.
+//! The persisted form of tier head commits.
 
 use super::{WireError, id, malformed};
 use crate::ids::{BrokerId, PartitionIdx, TopicId};

@@ -1,4 +1,4 @@
-//! The persisted form of topics, and of what is left of deleted ones.
+//! The persisted form of topics and deleted topics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -90,8 +90,8 @@ impl From<(TopicId, &Tombstone)> for pb::DeletionMarker {
 }
 
 impl pb::Topic {
-    /// The topic under a name that was read already, or that needs no reading. Counts its replicas at
-    /// the brokers that hold them.
+    /// Decodes the topic under an already parsed name, and adds its replicas to their brokers'
+    /// counts.
     pub(super) fn read(
         self,
         name: TopicName,
@@ -182,7 +182,7 @@ impl pb::DeletionMarker {
     }
 }
 
-/// A head that was accepted once: its offsets are in order.
+/// Decodes a committed head and checks that its offsets are in order.
 fn read_head(message: pb::TierHead) -> Result<TierHead, WireError> {
     let head = message.read();
     if head.start > head.end || head.leader_epoch.0 > NUMBER_MAX {

@@ -1,4 +1,4 @@
-//! What people ask for, on whole images.
+//! Administrative operations on whole images.
 
 use crate::ids::BrokerId;
 use crate::metadata::testing::{cluster, create, peer, registration, topic_id};
@@ -8,7 +8,7 @@ use crate::placement::{Holders, Operation, Plan, PlannedMove, successor};
 const ONE: BrokerId = BrokerId(1);
 const THREE: BrokerId = BrokerId(3);
 
-/// A cluster with the topic of the groups and one of a user, of so many replicas.
+/// A cluster with the groups topic and a user topic of this replication factor.
 fn with_topics(brokers: u32, replication_factor: u32) -> Image {
     let mut image = cluster(brokers);
     let (id, create_time_ms) = (topic_id(9), 1);
@@ -29,7 +29,7 @@ fn fence(image: &mut Image, broker: BrokerId) {
     apply(image, Command::FenceBroker(broker));
 }
 
-/// Begins an operation, after which the same one again moves nothing.
+/// Starts an operation and checks that repeating it moves nothing.
 fn begin(image: &mut Image, operation: Operation) -> Plan {
     let planned = operation.clone().plan(image).unwrap();
     for command in planned.commands {
@@ -40,7 +40,7 @@ fn begin(image: &mut Image, operation: Operation) -> Plan {
     planned.plan
 }
 
-/// How many replicas a broker gets, and how many it gives away.
+/// Returns how many replicas a broker gains and loses.
 fn share(plan: &Plan, broker: BrokerId) -> (usize, usize) {
     let count = |has_more: fn(&PlannedMove) -> (&Holders, &Holders)| {
         let gained = plan.moves.iter().map(has_more);

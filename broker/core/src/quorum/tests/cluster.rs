@@ -1,4 +1,4 @@
-//! Brokers, their disks, their network and a clock, in one thread.
+//! A single-threaded simulation of brokers, their disks, the network and a clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -15,12 +15,12 @@ use crate::metadata::{
 
 const STEP_MS: u64 = 10;
 
-/// How often something goes wrong, in a million of chances.
+/// Fault rates, in parts per million.
 #[derive(Clone, Copy)]
 pub(super) struct Faults {
     lost: u64,
     repeated: u64,
-    /// Of a step: one direction between two brokers is cut, or mended.
+    /// Per step: the rate of cutting one direction of a link, and of healing all links.
     cut: u64,
     power: u64,
     killed: u64,
@@ -50,7 +50,7 @@ struct Node {
     disk: SimDisk,
     /// `None` while the machine is down.
     quorum: Option<Quorum>,
-    /// Starts again, or goes on, then.
+    /// Time at which the node restarts or resumes.
     back_ms: u64,
     applied: u64,
 }
@@ -67,18 +67,18 @@ pub(super) struct Cluster {
     nodes: BTreeMap<u32, Node>,
     network: BTreeMap<(u64, u64), Envelope>,
     sent: u64,
-    /// One way from one broker to another.
+    /// Directed links that drop all messages.
     cut: BTreeSet<(u32, u32)>,
-    /// Brokers that reach nobody and are reached by nobody.
+    /// Brokers that can neither send nor receive.
     alone: BTreeSet<u32>,
     /// Brokers that send but receive nothing.
     pub(super) deaf: BTreeSet<u32>,
-    /// Brokers that keep asking to leave the cluster.
+    /// Brokers that keep requesting their own decommissioning.
     leaving: BTreeSet<u32>,
     leaders: BTreeMap<u64, u32>,
-    /// Every committed entry, with what became of it.
+    /// The term and result of every committed entry.
     committed: BTreeMap<u64, (u64, String)>,
-    /// The last index that was known to be committed at a time.
+    /// The highest committed index at each time.
     committed_at: BTreeMap<u64, u64>,
     trace: String,
     compacts_often: bool,
@@ -101,7 +101,7 @@ fn register(broker: u32, feature_level_max: u32) -> Command {
     })
 }
 
-/// A broker that was alone, with metadata.
+/// Bootstraps a quorum from a standalone broker with metadata.
 pub(super) fn founded(disk: &SimDisk, cluster: u128) -> Quorum {
     founded_at(disk, cluster, FEATURE_LEVEL)
 }
@@ -119,7 +119,7 @@ fn founded_at(disk: &SimDisk, cluster: u128, level: u32) -> Quorum {
 }
 
 impl Cluster {
-    /// The first broker was alone; the others join.
+    /// Broker 1 bootstraps the quorum, and the others join.
     pub(super) fn new(seed: u64, brokers: u32) -> Cluster {
         Cluster::with_followers_at(seed, brokers, FEATURE_LEVEL)
     }
@@ -205,7 +205,7 @@ impl Cluster {
         quorum.expect("it is up").status(&context)
     }
 
-    /// Whether `broker` is fenced, as `by` knows it.
+    /// Whether `broker` holds an unexpired lease.
     pub(super) fn has_lease(&self, broker: u32) -> bool {
         let lease_ms = self.status(broker).lease_ms;
         lease_ms.is_some_and(|ms| !lease::is_expired(ms, self.now_ms))
@@ -231,7 +231,7 @@ impl Cluster {
         self.propose(self.last_leader(), &command);
     }
 
-    /// Has a broker leave, as it says itself.
+    /// Makes a broker propose its own decommissioning.
     pub(super) fn leave(&mut self, broker: u32) {
         let (id, duty) = (BrokerId(broker), Duty::Leaving);
         self.propose(broker, &Command::SetDuty { broker: id, duty });
@@ -272,7 +272,7 @@ impl Cluster {
         *self.leaders.last_key_value().unwrap().1
     }
 
-    /// Makes a broker compact its log on a disk that fails, and returns the error of that turn.
+    /// Makes a broker compact its log on a failing disk, and returns that step's error.
     pub(super) fn fail_compaction(&mut self, broker: u32) -> MetadataError {
         let node = self.nodes.get_mut(&broker).unwrap();
         node.disk.inject(Fault::once(SimOp::Rename));
@@ -285,13 +285,13 @@ impl Cluster {
         quorum.turn(&context, []).unwrap_err()
     }
 
-    /// Whether `broker` is retired, as `by` knows it.
+    /// Whether `broker` is retired in the image of `by`.
     pub(super) fn is_retired(&self, by: u32, broker: u32) -> bool {
         let image = self.nodes[&by].quorum.as_ref().unwrap().image();
         image.retired(storage(broker)) == Some(BrokerId(broker))
     }
 
-    /// Where a broker's log begins.
+    /// Returns the index of a broker's snapshot.
     pub(super) fn start(&self, broker: u32) -> u64 {
         self.nodes[&broker]
             .quorum
@@ -319,7 +319,7 @@ impl Cluster {
         (node.disk, node.quorum) = (disk, None);
     }
 
-    /// Lets time pass.
+    /// Advances the simulation by `ms`.
     pub(super) fn run(&mut self, ms: u64, faults: Faults) {
         let end_ms = self.now_ms + ms;
         self.cut.clear();
@@ -341,7 +341,7 @@ impl Cluster {
         }
     }
 
-    /// As every broker does that sees itself fenced.
+    /// Proposes to unfence a fenced broker, as a real one does.
     fn return_if_fenced(&mut self, broker: u32) {
         let quorum = self.nodes[&broker].quorum.as_ref();
         let Some(known) = quorum.and_then(|quorum| quorum.image().broker(BrokerId(broker))) else {
@@ -448,7 +448,8 @@ impl Cluster {
         };
         let compacts_often = self.compacts_often;
         let node = self.nodes.get_mut(&broker).unwrap();
-        // A process that stands still finds its messages when it goes on; here they are lost, which is worse.
+        // A paused process would receive its messages on resuming. Here they are lost, which is
+        // harsher.
         let Some(quorum) = node.quorum.as_mut().filter(|_| node.back_ms <= self.now_ms) else {
             return;
         };
@@ -478,14 +479,14 @@ impl Cluster {
     fn check(&mut self, context: &Context, broker: u32) {
         let node = self.nodes.get_mut(&broker).unwrap();
         let quorum = node.quorum.as_ref().unwrap();
-        assert!(quorum.applied >= node.applied, "what is applied stays so");
+        assert!(quorum.applied >= node.applied, "the applied index never decreases");
         node.applied = quorum.applied;
         if let Some(informed_ms) = quorum.status(context).informed_ms {
             let before = self.committed_at.range(..informed_ms).next_back();
             let committed = before.map_or(0, |(_, index)| *index);
             assert!(
                 quorum.applied >= committed,
-                "broker {broker} is not informed"
+                "broker {broker} claims fresher metadata than it has"
             );
         }
         if !matches!(quorum.role, Role::Leader(_)) {
@@ -507,7 +508,7 @@ impl Cluster {
         }
     }
 
-    /// All brokers agree, a majority votes, and commands are decided.
+    /// Checks that all brokers agree, all are voters, and commands commit.
     pub(super) fn check_recovered(&mut self) {
         let last = *self.committed.last_key_value().unwrap().0;
         let first = self.status(1);
@@ -521,7 +522,7 @@ impl Cluster {
             let confirmed_ms = status.confirmed_ms.unwrap();
             assert!(
                 confirmed_ms + 1_000 > self.now_ms,
-                "broker {broker} is not heard"
+                "broker {broker} has no recent confirmation"
             );
             assert!(self.has_lease(broker), "broker {broker} has no lease");
             assert!(status.informed_ms.unwrap() + 3_000 > self.now_ms);

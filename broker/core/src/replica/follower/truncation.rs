@@ -1,4 +1,4 @@
-//! A follower's response to a leader that has other records.
+//! Plans and applies a follower's truncation after it diverges from the leader.
 
 use headwater_log::LogError;
 use headwater_record::Offset;
@@ -9,7 +9,7 @@ use crate::replica::local::LocalLog;
 /// The outcome of comparing a follower's log with its leader's.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Agreement {
-    /// The leader has not answered yet, or the follower is truncating.
+    /// The leader has not responded yet, or the follower is truncating.
     #[default]
     Unknown,
     /// The leader holds every record that this replica knows to be committed, or they are in the tier or deleted.
@@ -25,7 +25,7 @@ pub enum Agreement {
     DiffersBelowStart,
 }
 
-/// The end of the records that a follower may keep, or the reason why it cannot truncate there.
+/// Returns the offset to truncate to, or the reason the follower cannot.
 pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, Agreement> {
     let (from, committed) = (first_difference(local, diverged), local.committed.end());
     if from < committed {
@@ -37,8 +37,8 @@ pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, Agre
     }
 }
 
-/// Truncates to `end`. If the leader knows none of the follower's epochs, the records below go too: they may differ, and the
-/// leader has its own in the tier or has deleted them. Blocking.
+/// Truncates to `end`. If the leader knows none of the follower's epochs, the earlier records are
+/// discarded too: they may differ, and the leader has tiered or deleted its own. Blocking.
 pub(super) fn apply(
     local: &mut LocalLog,
     diverged: &Diverged,
@@ -52,7 +52,7 @@ pub(super) fn apply(
     Ok(())
 }
 
-/// An upper bound: the next fetch may find an earlier one.
+/// Returns an upper bound on the first diverging offset. The next fetch may find an earlier one.
 fn first_difference(local: &LocalLog, diverged: &Diverged) -> Offset {
     let Some(epoch) = diverged.epoch else {
         return diverged.end;
@@ -60,9 +60,9 @@ fn first_difference(local: &LocalLog, diverged: &Diverged) -> Offset {
     let log = &local.log;
     match log.epoch_end(epoch) {
         Some((own, end)) if own == epoch => end.min(diverged.end),
-        // An earlier epoch, about which the leader is asked next.
+        // An earlier epoch, which the next fetch checks with the leader.
         Some((_, end)) => end,
-        // All that is here is of later epochs.
+        // All local records are from later epochs.
         None => log.epochs_start().unwrap_or(log.local_start()),
     }
 }

@@ -5,11 +5,11 @@ use headwater_settings::MESSAGE_BYTES_MAX;
 
 use crate::replica::Refusal;
 
-/// Kafka's timestamp of a record that has none.
+/// Kafka's value for a record without a timestamp.
 const NO_TIMESTAMP: i64 = -1;
 
-/// The header lacks the smallest timestamp, so a topic with a limit pays for reading the records. Where they cannot be read
-/// within the memory bound, the header's first timestamp stands for them.
+/// The header lacks the smallest timestamp, so a topic with a limit pays for decoding the records.
+/// If they cannot be decoded within the memory limit, the header's first timestamp is used.
 pub(super) fn check_age(
     batch: &Batch,
     behind_ms_max: Option<u64>,

@@ -1,4 +1,4 @@
-//! Appending: what is accepted.
+//! Validates and appends batches on the leader.
 
 use headwater_log::{Appended, ProducerCheck};
 
@@ -53,7 +53,7 @@ impl Leader {
             .expire(local.high_watermark, context.now, wait_ms_max, outputs);
     }
 
-    /// The epochs file is as it was asked for: what has waited for it can be appended.
+    /// Appends the batches that waited for the new epoch to be durable.
     pub(in crate::replica) fn epoch_begun(
         &mut self,
         local: &mut LocalLog,
@@ -61,13 +61,13 @@ impl Leader {
         outputs: &mut Vec<Output>,
     ) {
         for append in self.epoch_pending.take().unwrap_or_default() {
-            // A leadership may have followed another while the file was synced; the first append
-            // then waits once more, and those behind it with it.
+            // The epoch may have changed again during the sync. The first append then waits once
+            // more, and the rest with it.
             self.append(local, context, append, outputs);
         }
     }
 
-    /// Judges one batch and writes it.
+    /// Validates one batch and writes it.
     fn try_append(
         &mut self,
         local: &mut LocalLog,
@@ -93,8 +93,9 @@ impl Leader {
                     duplicate: true,
                 });
             }
-            // Its predecessor met the same obstacle, and both are sent again in order. librdkafka would take the gap for a lost
-            // batch, and send all that is on its way under a new epoch: what was stored of that then had a second copy.
+            // Its predecessor hit the same transient error, and both will be resent in order.
+            // librdkafka would treat a sequence gap as a lost batch and resend everything in flight
+            // under a new epoch, duplicating what was already stored.
             Err(Refusal::OutOfOrder { .. } | Refusal::UnknownProducer) if obstacle.is_some() => {}
             Err(refusal) => return Err(refusal),
         }
@@ -128,7 +129,7 @@ impl Leader {
         }
     }
 
-    /// What keeps this partition from taking anything like this at present.
+    /// Returns a temporary condition that blocks this append, if any.
     fn obstacle(
         &self,
         local: &LocalLog,
@@ -149,7 +150,7 @@ impl Leader {
         }
     }
 
-    /// Idempotence: where the batch was stored before, if it was.
+    /// Checks the producer's sequence. Returns the original offsets if the batch is a duplicate.
     fn check_sequence(
         &self,
         local: &LocalLog,
@@ -179,7 +180,8 @@ impl Leader {
             } => {
                 let is_new = self.in_sync.partition_epoch() == 0;
                 check_resume(append, may_have_expired, is_new)?;
-                // Its first batch may have been refused for the same reason, and must not be overtaken.
+                // The producer's first batch may have been rejected for the same reason, and must
+                // not be overtaken.
                 if !has_room {
                     let max = local.config.log.producers_max;
                     return Err(Refusal::TooManyProducers { max });
@@ -193,7 +195,7 @@ impl Leader {
     }
 }
 
-/// What can be said from the batch and the topic's settings alone.
+/// Runs the checks that need only the batch and the topic's settings.
 fn check_batch(local: &LocalLog, context: &TurnContext, append: &Append) -> Result<(), Refusal> {
     let header = append.batch.header();
     if header.is_control() {

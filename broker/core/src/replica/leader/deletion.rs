@@ -38,12 +38,13 @@ impl Deletions {
         self.starts.insert(by, log_start);
     }
 
-    /// Called for each new role, after which followers' reports are repeated.
+    /// Called on each role update, after which followers repeat their reports.
     pub(super) fn forget_reports(&mut self) {
         self.starts.clear();
     }
 
-    /// Completes the requests that the leader and all these followers have stored, and fails those that took too long.
+    /// Completes the requests that the leader and all `followers` have stored, and fails those that
+    /// timed out.
     pub(super) fn complete(
         &mut self,
         own_start: Offset,

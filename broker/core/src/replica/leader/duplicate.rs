@@ -1,4 +1,4 @@
-//! Telling a retry from a reused sequence where the bytes differ.
+//! Distinguishes a retry from a reused sequence when the bytes differ.
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Appended, Log};
@@ -8,8 +8,8 @@ use headwater_settings::MESSAGE_BYTES_MAX;
 use crate::replica::PipelinePosition;
 use crate::replica::effect::{Append, DuplicateIf, Refusal};
 
-/// Whether a batch is the one that is stored under its sequences. What cannot be compared, as it is damaged or in the
-/// tier alone, counts as another: a wrong yes would lose records.
+/// Whether a batch is a retry of the one stored under its sequences. A stored batch that is damaged
+/// or only in the tier counts as different, because a false match would lose records.
 pub(super) fn is_sent_again(log: &Log, append: &Append, stored: &Appended) -> bool {
     let read = || {
         let slice = log.view().read(stored.base_offset, log.end(), 0).ok()?;
@@ -25,10 +25,12 @@ pub(super) fn is_sent_again(log: &Log, append: &Append, stored: &Appended) -> bo
     }
 }
 
-/// Decides whether an unknown producer may resume at a sequence other than 0. Kafka's clients must, after their state has
-/// expired or their topic was created again. A batch must not overtake an earlier one that will be resent, though.
+/// Decides whether an unknown producer may resume at a sequence other than 0. Kafka clients need
+/// this after their state has expired or their topic was recreated. A batch must not overtake an
+/// earlier one that will be resent, though.
 ///
-/// `is_new` says that the partition is unchanged since its creation, so no former leader can have rejected a batch.
+/// `is_new` means that the partition is unchanged since its creation, so no former leader can have
+/// rejected a batch.
 pub(super) fn check_resume(
     append: &Append,
     may_have_expired: bool,
@@ -55,8 +57,8 @@ pub(super) fn check_resume(
     }
 }
 
-/// Whether two batches have the same records, but for the time of arrival: `arrived_ms` in the new one, and any one time
-/// in the stored one.
+/// Whether two batches have the same records, ignoring the arrival time: `arrived_ms` in the new
+/// batch, and any single time in the stored one.
 fn agree(stored: &Batch, new: &Batch, arrived_ms: i64) -> Result<bool, RecordError> {
     let open = |batch: &Batch| batch.iter_records(MESSAGE_BYTES_MAX as usize);
     let mut arrived_before_ms = None;

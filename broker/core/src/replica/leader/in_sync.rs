@@ -1,4 +1,4 @@
-//! The in-sync set, and how far each follower has got.
+//! The leader's view of the ISR and of each follower's progress.
 
 use std::collections::BTreeMap;
 
@@ -9,38 +9,39 @@ use crate::ids::{BrokerId, Peer};
 use crate::limits::{REPLICA_JOIN_MS_MAX, REPLICA_LAG_MS_MAX};
 use crate::monitor::FollowerLag;
 
-/// The live replicas beside the leader, each under one registration and this leadership alone. One that
-/// has not reported yet has stored nothing, as far as is known.
+/// Tracks the live followers, each under one registration and this leader epoch only. A follower
+/// that has not reported yet counts as having stored nothing.
 ///
-/// Who was asked into the in-sync set counts as a member until the metadata has answered, and so does
-/// who is asked out of it: whichever set the metadata has, all of it has what is committed.
+/// While a proposal is pending, both the followers being added and those being removed count as
+/// members. Whichever ISR the metadata has, all its members thus have every committed record.
 #[derive(Default)]
 pub(super) struct InSync {
-    /// As the metadata has it.
+    /// The partition epoch in the metadata.
     partition_epoch: u32,
     followers: BTreeMap<Peer, Follower>,
-    /// The set that the metadata was asked for, after that partition epoch.
+    /// The pending ISR proposal, based on that partition epoch.
     asked: Option<Vec<Peer>>,
 }
 
 #[derive(Clone, Copy)]
 struct Follower {
-    /// In sync, as the metadata has it.
+    /// Whether the metadata lists the follower in the ISR.
     is_member: bool,
-    /// It keeps pace, so the leader waits for it already: else it would never have all that is
-    /// committed while records come.
+    /// The follower keeps up, so commits already wait for it. Otherwise it could never have all
+    /// committed records under load.
     joins: bool,
-    /// Everything below is stored there.
+    /// The follower has stored everything below this offset.
     stored_end: Offset,
-    /// Where the leader's log ended at some time, and when that was by the monotonic clock.
+    /// The follower's current target: the leader's log end at the monotonic time `due_since_ms`.
     due_end: Offset,
     due_since_ms: u64,
-    /// When `stored_end` last rose, or the leader began to track it.
+    /// Time at which `stored_end` last advanced, or tracking began.
     progress_ms: u64,
 }
 
 impl InSync {
-    /// What the metadata has. Who stays under the same registration keeps its progress.
+    /// Updates the set from the metadata. Followers with an unchanged registration keep their
+    /// progress.
     pub(super) fn change(
         &mut self,
         partition_epoch: u32,
@@ -64,26 +65,25 @@ impl InSync {
                 progress_ms: now_ms,
             };
             let mut follower = known.get(peer).copied().unwrap_or(new);
-            // Who has left the set has to keep pace again.
+            // A follower that has left the ISR must prove again that it keeps up.
             follower.joins &= !follower.is_member;
             follower.is_member = members.contains(peer);
             self.followers.insert(*peer, follower);
         }
     }
 
-    /// The partition epoch that the leader knows.
     pub(super) fn partition_epoch(&self) -> u32 {
         self.partition_epoch
     }
 
-    /// How many replicas are in sync as the metadata has it, the leader included.
+    /// Returns the ISR size according to the metadata, including the leader.
     pub(super) fn count(&self) -> usize {
         let members = self.followers.values().filter(|known| known.is_member);
         members.count() + 1
     }
 
-    /// A broker has stored everything below `end`. Ignored unless it is live under this very
-    /// registration. Returns whether it may have to be asked for.
+    /// Records that a follower has stored everything below `end`. Ignored unless it is live under
+    /// this registration. Returns whether it is a candidate to join the ISR.
     pub(super) fn stored(&mut self, peer: Peer, end: Offset, log_end: Offset, now_ms: u64) -> bool {
         let Some(follower) = self.followers.get_mut(&peer) else {
             return false;
@@ -101,7 +101,7 @@ impl InSync {
         self.followers.contains_key(&peer)
     }
 
-    /// The followers that are in the ISR, or may be at any moment.
+    /// Returns the followers that are in the ISR or may join it at any moment.
     pub(super) fn counted(&self) -> impl Iterator<Item = Peer> {
         self.counted_progress().map(|(peer, _)| *peer)
     }
@@ -112,13 +112,13 @@ impl InSync {
         followers.filter(move |(peer, known)| known.is_member || known.joins || is_asked(peer))
     }
 
-    /// Everything below is stored on all who count; the leader itself has stored up to `own_end`.
+    /// Returns the minimum stored end over the counted followers and `leader_end`.
     pub(super) fn least_stored_end(&self, own_end: Offset) -> Offset {
         let counted = self.counted_progress();
         counted.fold(own_end, |least, (_, known)| least.min(known.stored_end))
     }
 
-    /// Time has passed: who has not stored what it should have by now is seen.
+    /// Updates the followers' targets and stops waiting for joining followers that lag.
     pub(super) fn tick(&mut self, log_end: Offset, now_ms: u64) {
         for follower in self.followers.values_mut() {
             follower.look(log_end, now_ms);
@@ -126,8 +126,8 @@ impl InSync {
         }
     }
 
-    /// The set that the metadata should have, if it is another one: without members that are late, with
-    /// others that keep pace and have all that is committed. Once one was asked for it is that one.
+    /// Returns the ISR to propose, if it should change: without lagging members, and with followers
+    /// that keep up and have all committed records. A pending proposal is returned unchanged.
     pub(super) fn ask(&mut self, committed: Offset, now_ms: u64) -> Option<Vec<Peer>> {
         if self.asked.is_none() {
             let has_all = |known: &Follower| {
@@ -146,13 +146,14 @@ impl InSync {
         self.asked.clone()
     }
 
-    /// Whether the leader waits for a follower, or for an answer of the metadata.
+    /// Whether the leader is waiting for a follower or for a pending proposal.
     pub(super) fn is_awaited(&self, log_end: Offset) -> bool {
         let is_behind = |known: &Follower| known.stored_end < log_end;
         self.asked.is_some() || self.followers.values().any(is_behind)
     }
 
-    /// The lag of each follower. Commits wait for members, and for all others while the set is too small.
+    /// Returns each follower's lag. Commits wait for members, and for all followers while the ISR
+    /// is too small.
     pub(super) fn lags(
         &self,
         min_in_sync: usize,
@@ -169,14 +170,14 @@ impl InSync {
         })
     }
 
-    /// Whether an answer of the metadata is awaited.
+    /// Whether a proposal is pending.
     pub(super) fn has_asked(&self) -> bool {
         self.asked.is_some()
     }
 }
 
 impl Follower {
-    /// Gives it the next aim, if it has reached the last one.
+    /// Sets a new target if the follower has reached the previous one.
     fn look(&mut self, log_end: Offset, now_ms: u64) {
         if self.stored_end >= self.due_end {
             self.joins |= self.stored_end >= log_end || !self.is_past(now_ms, REPLICA_JOIN_MS_MAX);
@@ -212,7 +213,7 @@ mod tests {
         Offset::new(offset)
     }
 
-    /// A set of which the metadata has told at 0 ms, when the log ended at 10.
+    /// An ISR received from the metadata at 0 ms, when the log ended at 10.
     fn in_sync(members: &[Peer], followers: &[Peer]) -> InSync {
         let mut in_sync = InSync::default();
         in_sync.change(1, members, followers, at(10), 0);
@@ -267,7 +268,7 @@ mod tests {
         assert_eq!(
             in_sync.ask(at(10), 60_000),
             both,
-            "until there is an answer"
+            "until the metadata responds"
         );
         assert_eq!(in_sync.least_stored_end(at(20)), at(10));
         in_sync.change(2, &[SECOND], &[THIRD], at(20), 60_000);
@@ -277,7 +278,7 @@ mod tests {
     #[test]
     fn the_leader_waits_for_a_follower_that_keeps_pace_while_records_come() {
         let mut in_sync = in_sync(&[], &[THIRD]);
-        // It reaches where the log was after a long time, then after a short one.
+        // It reaches its first target slowly, and the second one quickly.
         assert!(!in_sync.stored(THIRD, at(10), at(500), 5_000));
         assert!(in_sync.stored(THIRD, at(500), at(520), 5_500));
         assert_eq!(in_sync.ask(at(510), 5_500), None);
@@ -302,7 +303,7 @@ mod tests {
         for peer in [SECOND, THIRD] {
             in_sync.stored(peer, at(10), at(10), 1);
         }
-        // Nothing comes for a long time.
+        // The partition is idle for a long time.
         in_sync.tick(at(10), 90_000);
         assert_eq!(in_sync.ask(at(10), 90_000), None);
         assert!(!in_sync.is_awaited(at(10)) && in_sync.is_awaited(at(20)));
@@ -310,7 +311,7 @@ mod tests {
         in_sync.stored(SECOND, at(20), at(20), 92_000);
         assert_eq!(in_sync.ask(at(10), 101_000), None);
         assert_eq!(in_sync.ask(at(10), 101_001), Some(vec![SECOND]));
-        assert!(in_sync.is_awaited(at(10)), "the metadata has to say so");
+        assert!(in_sync.is_awaited(at(10)), "the metadata must confirm the change");
         assert_eq!(in_sync.least_stored_end(at(20)), at(10));
         in_sync.change(2, &[SECOND], &[THIRD], at(20), 101_002);
         assert_eq!(in_sync.least_stored_end(at(20)), at(20));

@@ -24,7 +24,7 @@ impl Leader {
         has_lease || (acks == Acks::All && context.within_grace && has_witness)
     }
 
-    /// Fails the waiting requests that may not be acknowledged any more.
+    /// Fails the waiting requests that may no longer be acknowledged.
     pub(in crate::replica) fn enforce_lease(
         &mut self,
         local: &LocalLog,

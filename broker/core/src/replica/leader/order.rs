@@ -1,11 +1,11 @@
-//! The order of produce streams: after a refusal nothing later of the same window is appended.
+//! Ordering of produce streams: after a rejection, no later batch of the same window is appended.
 
 use std::collections::HashMap;
 
 use crate::replica::effect::{Order, OrderStream};
 
-/// Windows of all streams that write to one partition. A stream's entry lives until the stream is
-/// closed, so there are at most as many as open streams.
+/// The current window of each stream that writes to a partition. An entry lives until its stream is
+/// closed, so the number of open streams bounds the size.
 #[derive(Default)]
 pub(super) struct OrderWindows {
     streams: HashMap<OrderStream, Window>,
@@ -32,8 +32,8 @@ impl OrderWindows {
         window.number == order.window && window.next_position == order.position
     }
 
-    /// The batch at `order` was appended. What was refused never gets here, so its window stays
-    /// where it is and matches no later position.
+    /// Records that the batch at `order` was appended. A rejected batch never gets here, so its
+    /// window stays put and matches no later position.
     pub(super) fn advance(&mut self, order: Order) {
         let window = self
             .streams
@@ -43,7 +43,7 @@ impl OrderWindows {
         window.next_position += 1;
     }
 
-    /// The stream has ended.
+    /// Drops the state of a closed stream.
     pub(super) fn close(&mut self, stream: OrderStream) {
         self.streams.remove(&stream);
     }

@@ -1,4 +1,4 @@
-//! A leader that lacks records resigns, and does not have its followers truncate them.
+//! A leader that lacks records resigns instead of making its followers truncate them.
 
 use headwater_record::Offset;
 
@@ -9,15 +9,15 @@ use crate::replica::fetch::Fetch;
 /// A leader that was elected straight from its disk, which may be an old copy.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Unverified {
-    /// The log when the leadership began.
+    /// The log end when the broker became leader.
     pub(super) end: LogEnd,
     /// The other in-sync and eligible replicas.
     pub(super) successors: Vec<BrokerId>,
 }
 
 impl Unverified {
-    /// Whether this follower may hold acknowledged records that the leader lacks. It is then not told to truncate until a
-    /// complete replica has confirmed the leader's log or has taken over.
+    /// Whether this follower may hold acknowledged records that the leader lacks. If so, it is not
+    /// told to truncate until a complete replica has confirmed the leader's log or taken over.
     pub fn is_behind(&self, fetch: &Fetch) -> bool {
         let end = LogEnd {
             leader_epoch: fetch.last_epoch,
@@ -27,9 +27,10 @@ impl Unverified {
     }
 }
 
-/// Whether a leader has to resign for a follower whose log differs from its own.
+/// Whether a leader must resign in favour of a follower whose log diverges from its own.
 ///
-/// A leader that has committed other records at those offsets stays. No automatic choice would keep both histories.
+/// A leader that has committed other records at those offsets stays, since no automatic choice
+/// would keep both histories.
 pub(super) fn is_due(
     unverified: Option<&Unverified>,
     committed: Offset,

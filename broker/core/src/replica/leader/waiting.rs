@@ -1,4 +1,4 @@
-//! Appends that wait for their answer.
+//! Appends that wait to be acknowledged.
 
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
@@ -9,16 +9,16 @@ use headwater_record::Offset;
 use crate::limits::PRODUCER_BATCHES_UNACKED_MAX;
 use crate::replica::effect::{Acks, Append, Outcome, Output, Refusal, Ticket};
 
-/// An append that was judged. Refusals wait in the same line, so that answers leave in the order in
-/// which the batches came.
+/// A validated append. Rejections wait in the same queue, so that responses keep the order of the
+/// batches.
 struct Waiting {
     ticket: Ticket,
     result: Result<Outcome, Refusal>,
-    /// Answer when the partition is stored up to here. `ZERO` for refusals.
+    /// Respond once the partition is stored up to this offset. `ZERO` for rejections.
     needs: Offset,
-    /// Whose count of unanswered batches goes down with the answer.
+    /// The producer whose unacknowledged count this append contributes to.
     producer_id: Option<i64>,
-    /// By the monotonic clock.
+    /// Monotonic time at which the append was queued.
     since_ms: u64,
 }
 
@@ -27,30 +27,30 @@ impl Waiting {
         now.monotonic_ms.saturating_sub(self.since_ms)
     }
 
-    /// Turns a written batch into an unknown outcome. A refusal stays what it is.
+    /// Turns a written batch's result into an unknown outcome. A rejection is unchanged.
     fn unconfirmed(self) -> Waiting {
         let result = self.result.and(Err(Refusal::OutcomeUnknown));
         Waiting { result, ..self }
     }
 }
 
-/// Appends that wait for durability, oldest first, by what they wait for.
+/// Appends that wait for durability, oldest first, in one queue per `acks` level.
 #[derive(Default)]
 pub(super) struct WaitingAppends {
     leader: VecDeque<Waiting>,
     all: VecDeque<Waiting>,
-    /// Unanswered batches of each idempotent producer.
+    /// Number of unacknowledged batches per idempotent producer.
     unanswered: HashMap<i64, usize>,
 }
 
 impl WaitingAppends {
-    /// Whether the producer has as many unanswered batches as it may.
+    /// Whether the producer has reached its limit of unacknowledged batches.
     pub(super) fn is_at_limit(&self, producer_id: i64) -> bool {
         let count = self.unanswered.get(&producer_id);
         count.is_some_and(|&count| count >= PRODUCER_BATCHES_UNACKED_MAX)
     }
 
-    /// Takes a judged append; one that asks for no acknowledgement is answered at once.
+    /// Queues a validated append. One with `Acks::None` completes immediately.
     pub(super) fn push(
         &mut self,
         append: &Append,
@@ -82,8 +82,7 @@ impl WaitingAppends {
         }
     }
 
-    /// Answers what this broker has stored, or all in-sync replicas have, as it was asked for.
-    /// Returns whether others still wait.
+    /// Completes the appends whose `acks` level is satisfied. Returns whether others still wait.
     pub(super) fn answer_up_to(
         &mut self,
         stored_end: Offset,
@@ -111,7 +110,7 @@ impl WaitingAppends {
         outputs.push(Output::Complete(waiting.ticket, waiting.result));
     }
 
-    /// Nobody is told any more that anything is stored.
+    /// Completes all waiting appends with an unknown outcome, or their original rejection.
     pub(super) fn give_up(&mut self, outputs: &mut Vec<Output>) {
         self.fail_acks_leader(outputs);
         while let Some(waiting) = self.all.pop_front() {
@@ -125,12 +124,12 @@ impl WaitingAppends {
         }
     }
 
-    /// The age of the oldest `acks=all` append.
+    /// Returns the age of the oldest `acks=all` append.
     pub(super) fn longest_wait_ms(&self, now: Now) -> u64 {
         self.all.front().map_or(0, |oldest| oldest.waited_ms(now))
     }
 
-    /// Answers the `acks=all` appends that have waited for `wait_ms_max`, whether they are committed or not.
+    /// Completes the `acks=all` appends that have waited for `wait_ms_max`, committed or not.
     pub(super) fn expire(
         &mut self,
         high_watermark: Offset,

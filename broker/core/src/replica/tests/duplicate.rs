@@ -1,10 +1,10 @@
-//! Which batch under a known sequence is the stored one, sent again.
+//! Recognizing a batch with a known sequence as a retry.
 
 use super::*;
 
 const ARRIVED_MS: i64 = START_MS + 20;
 
-/// A batch of plain records: value and time, `None` for that of arrival.
+/// Builds a batch from values and timestamps, where `None` means the arrival time.
 fn built(records: &[(&'static str, Option<i64>)], arrived_ms: i64) -> (Batch, DuplicateIf) {
     let producer = ProducerIdentity {
         id: 9,
@@ -24,7 +24,7 @@ fn built(records: &[(&'static str, Option<i64>)], arrived_ms: i64) -> (Batch, Du
     (builder.build().unwrap(), duplicate_if)
 }
 
-/// What a second batch gets behind `first`, under the same sequences.
+/// Appends `first`, then returns the result of a second batch with the same sequences.
 fn second(
     first: &[(&'static str, Option<i64>)],
     (batch, duplicate_if): (Batch, DuplicateIf),
@@ -115,7 +115,7 @@ fn a_second_batch_does_not_overtake_a_first_that_found_no_room() {
         };
         bench.append(request).remove(0).1.map(drop)
     };
-    // Producer 5 expires, so that any lower id may have been here before.
+    // Producer 5 expires, so any lower id may have expired too.
     assert_eq!((send(0, 5, 0), send(3_600_000, 6, 0)), (Ok(()), Ok(())));
     let full = Err(Refusal::TooManyProducers { max: 1 });
     assert_eq!((send(0, 4, 0), send(0, 4, 1)), (full.clone(), full));

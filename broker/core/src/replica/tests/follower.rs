@@ -1,4 +1,4 @@
-//! Leader and follower, message by message.
+//! Replication between a leader and a follower, message by message.
 
 use std::collections::VecDeque;
 
@@ -14,13 +14,13 @@ pub(super) const FOLLOWER: Peer = Peer {
     epoch: BrokerEpoch(7),
 };
 
-/// One that never reports.
+/// A follower that never fetches.
 pub(super) const SILENT: Peer = Peer {
     broker: BrokerId(3),
     epoch: BrokerEpoch(8),
 };
 
-/// What a leader's broker answers to a fetch: records as far as they fit into so many bytes.
+/// The leader's response to a fetch, with records up to `bytes_max`.
 pub(super) fn answer(leader: &Bench, fetch: Fetch, bytes_max: usize) -> Result<Records, Diverged> {
     let replica = &leader.replica;
     if let Some(diverged) = fetch.divergence(replica.log()) {
@@ -37,8 +37,7 @@ pub(super) fn answer(leader: &Bench, fetch: Fetch, bytes_max: usize) -> Result<R
 }
 
 impl Bench {
-    /// A turn, with everything done that it asks for: what the leader is asked at the end, and the
-    /// answers.
+    /// Runs a step and all jobs that it requests. Returns the final fetch and the responses.
     pub(super) fn finish(&mut self, input: Input) -> (Option<Fetch>, Answers) {
         let (mut fetch, mut answers) = (None, Vec::new());
         let mut inputs = vec![input];
@@ -87,7 +86,7 @@ impl Bench {
         self.lead_with(epoch, in_sync, &[]);
     }
 
-    /// Under another partition epoch each time.
+    /// Uses a new partition epoch each time.
     pub(super) fn lead_with(&mut self, epoch: u32, in_sync: &[Peer], followers: &[Peer]) {
         self.partition_epoch += 1;
         self.finish(Input::Lead {
@@ -111,7 +110,7 @@ impl Bench {
         .unwrap()
     }
 
-    /// Bytes of all batches.
+    /// Returns the bytes of all batches.
     pub(super) fn bytes(&self) -> Bytes {
         let view = self.replica.view();
         view.read(Offset::ZERO, Offset::MAX, 1 << 20).unwrap().bytes
@@ -122,7 +121,8 @@ pub(super) fn idle() -> Bench {
     Bench::open(Arc::new(SimDisk::new(8)), config(Durability::Fsync))
 }
 
-/// The follower asks until nothing new comes. What the leader answers to its clients meanwhile.
+/// Replicates until the follower has nothing new to fetch. Returns the leader's responses to its
+/// clients.
 pub(super) fn catch_up(leader: &mut Bench, follower: &mut Bench, mut fetch: Fetch) -> Answers {
     let mut answers = Vec::new();
     loop {
@@ -241,7 +241,7 @@ fn a_log_is_cut_where_the_leader_has_other_records() {
     leader.write(4);
     let fetch = deposed.follow(1);
     catch_up(&mut leader, &mut deposed, fetch);
-    // It leads for a while, and nobody follows.
+    // It leads for a while without any follower fetching.
     deposed.lead(2, &[FOLLOWER]);
     deposed.write(3);
     leader.lead(3, &[]);
@@ -322,7 +322,8 @@ fn records_wait_for_the_epochs_file_as_it_was_last_asked_for() {
     let fetch = follower.follow(4);
     let records = answer(&leader, fetch, 100).unwrap();
     follower.turn([Input::Replicate(records.clone())]);
-    // Before the file names epoch 4 another leader has it forgotten, and then sends the same.
+    // Before epoch 4 is durable, another leader makes the follower drop it and then sends the same
+    // records.
     let fetch = follower.follow(5);
     follower.finish(Input::Diverged(Diverged {
         fetch,
@@ -374,7 +375,7 @@ fn a_new_leader_is_shown_when_all_that_it_found_is_committed() {
     old.write(3);
     let fetch = new.follow(1);
     let Ok(mut records) = answer(&old, fetch, 100) else {
-        panic!("an empty log leads up to any")
+        panic!("an empty log is a prefix of any log")
     };
     records.high_watermark = Offset::ZERO;
     new.finish(Input::Replicate(records));

@@ -1,4 +1,4 @@
-//! What a leader makes of followers that join, fall back or were away, and of its own silence.
+//! ISR changes for followers that join, lag or return, and the expiry of the leader's lease.
 
 use super::follower::{FOLLOWER, SILENT, answer, catch_up, idle};
 use super::*;
@@ -22,7 +22,7 @@ fn a_follower_that_has_all_is_asked_for_once_and_again_on_each_tick() {
     };
     assert_eq!(leader.asked.take(), Some(asked.clone()));
     leader.write(1);
-    assert_eq!(leader.replica.high_watermark(), at(3), "it counts already");
+    assert_eq!(leader.replica.high_watermark(), at(3), "commits already wait for the follower");
     leader.finish(Input::Tick);
     assert_eq!(leader.asked.take(), Some(asked));
     leader.lead_with(1, &[FOLLOWER], &[]);
@@ -38,7 +38,7 @@ fn a_follower_joins_only_with_all_that_a_new_leader_has_found() {
     let fetch = follower.follow(1);
     let records = answer(&leader, fetch, 100).unwrap();
     leader.write(3);
-    // It does not know what the one before it has committed.
+    // The new leader does not know what its predecessor committed.
     let mut new = Bench::open(Arc::new(leader.disk.snapshot()), config(Durability::Fsync));
     new.lead_with(2, &[SILENT], &[FOLLOWER]);
     let fetch = follower.follow(2);
@@ -78,7 +78,7 @@ fn a_member_that_is_silent_while_records_come_is_left_out() {
     assert_eq!(
         leader.replica.high_watermark(),
         at(0),
-        "until the metadata says so"
+        "until the metadata confirms the change"
     );
 }
 

@@ -1,16 +1,16 @@
-//! What goes from the local disk because it is in the tier, and what never does.
+//! Deletion of local copies that are in the tier, and retention of those that are not.
 
 use headwater_log::sim::{Fault, SimOp};
 
 use super::*;
 
-/// Records of each segment.
+/// Records per segment.
 const RECORDS: u64 = 10;
-/// Between the appends of two segments.
+/// Time between the appends of two segments.
 const MINUTE_MS: u64 = 60_000;
 
-/// A tiered topic that keeps its local copies as long as the records. The replica's own retention
-/// would take all that is sealed at once.
+/// A tiered topic that keeps local copies as long as the records. The replica's own retention would
+/// delete every sealed segment at once.
 fn tiered() -> ReplicaConfig {
     let mut config = config(Durability::Fsync);
     config.tiering = true;
@@ -19,7 +19,7 @@ fn tiered() -> ReplicaConfig {
     config
 }
 
-/// A replica of that many sealed segments, a minute apart, and an active one.
+/// A replica with this many sealed segments, a minute apart, and an active one.
 fn filled(config: ReplicaConfig, sealed: u64) -> Bench {
     let mut bench = Bench::new(Durability::Fsync);
     bench.turn([Input::Configure(config)]);
@@ -39,14 +39,14 @@ fn filled(config: ReplicaConfig, sealed: u64) -> Bench {
     bench
 }
 
-/// Where segment `number` begins.
+/// Returns the base offset of segment `number`.
 fn segment(number: u64) -> Offset {
     Offset::new(number * RECORDS)
 }
 
 impl Bench {
-    /// A turn, with what it asks for done: the starts, as numbers of segments, and how many segments
-    /// are on the disk.
+    /// Runs a step and its jobs. Returns the log start and local start as segment numbers, and the
+    /// number of segments on disk.
     fn settle(&mut self, input: Input) -> (u64, u64, usize) {
         let outputs = self.turn([input]);
         for output in outputs {
@@ -110,7 +110,7 @@ fn what_is_not_in_the_tier_stays_whatever_asks_for_its_room() {
     assert_eq!(
         bench.settle(eager(5)),
         (0, 4, 1),
-        "never what is appended to"
+        "never the active segment"
     );
 }
 
@@ -149,7 +149,7 @@ fn local_copies_stay_as_long_as_local_retention_says() {
     };
     let mut bench = filled(by_age, 4);
     bench.settle(head(4));
-    // Appended five, four, three and two minutes ago, of which one minute is not known.
+    // Appended five, four, three and two minutes ago, with one minute of uncertainty.
     assert_eq!(bench.settle(Input::Tick), (0, 2, 3));
 
     let mut bench = filled(tiered(), 4);
@@ -225,7 +225,7 @@ fn total_retention_of_a_tiered_topic_is_the_planners() {
     assert_eq!(
         bench.settle(retain(3)),
         (3, 3, 2),
-        "the local start is not left behind"
+        "the local start follows the log start"
     );
 }
 
@@ -263,12 +263,12 @@ fn with_tiering_turned_off_the_planner_stays_until_nothing_is_in_the_tier() {
     assert_eq!(
         bench.settle(Input::Tick),
         (0, 2, 3),
-        "what is in the tier alone is still read, and the rest is not in it"
+        "tiered records stay readable, and the rest is not tiered"
     );
     bench.storage_full = true;
     assert_eq!(bench.settle(Input::Tick), (0, 2, 3));
     bench.storage_full = false;
-    // From here on nothing is in the tier, and its own retention takes all that is sealed.
+    // From here on the tier is empty, so the replica's own retention deletes every sealed segment.
     assert_eq!(bench.settle(retain(2)), (2, 2, 3));
     assert_eq!(bench.settle(Input::Tick), (4, 4, 1));
 }
@@ -317,8 +317,9 @@ fn a_leader_that_has_lost_records_of_the_tier_goes_on_behind_them() {
     assert_eq!(view.leader_epoch, Some(LeaderEpoch(1)));
 }
 
-/// A replica with four segments of epoch 1, of which it knows `committed` to be committed, wins an unclean election.
-/// The tier holds two segments. Returns its local start and log end once it serves.
+/// A replica with four segments of epoch 1, `committed` of them known to be committed, wins an
+/// unclean election. The tier holds two segments. Returns its local start and log end once it
+/// serves.
 fn after_unclean_election(committed: u64, tier_epoch: u32, waits: bool) -> (Offset, Offset) {
     let Bench { disk, replica, .. } = filled(tiered(), 4);
     let (end, epoch) = (segment(committed), LeaderEpoch(1));
@@ -381,8 +382,8 @@ fn what_a_stop_kept_from_being_reclaimed_goes_at_the_next_start() {
         Output::MoveStart(job) => Some(job),
         _ => None,
     });
-    // The broker stops when the start has moved and before the segments are unlinked.
-    job.expect("all that is sealed may go").run().unwrap();
+    // The broker stops after the start has moved, but before the segments are unlinked.
+    job.expect("all sealed segments can be dropped").run().unwrap();
     let disk = bench.disk.clone();
     drop(bench);
     let mut bench = Bench::open(disk, tiered());

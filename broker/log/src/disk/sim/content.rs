@@ -1,26 +1,27 @@
-//! Contents of one simulated file: what processes see, what the medium holds, and what power loss makes of the two.
+//! Contents of one simulated file: the page cache, the device, and their state after power loss.
 
 use super::rng::Rng;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Unit in which contents reach the medium, as on Linux.
+/// Unit of write-back to the device, as on Linux.
 pub(super) const PAGE_BYTES: usize = 4096;
 
 type Page = Arc<[u8; PAGE_BYTES]>;
 
-/// What of the unsynced state is there after power loss.
+/// Selects the unsynced state that survives power loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Survival {
-    /// Only what was synced.
+    /// Only synced state survives.
     Nothing,
-    /// All of it: a process that was killed.
+    /// Everything survives, as when a process is killed.
     Everything,
-    /// Decided page by page and name by name from a seed.
+    /// The seed decides for each page and each directory change.
     Seeded(u64),
 }
 
-/// Pages are shared between copies, so that an image of a whole disk is cheap. `None` is a hole of zeros.
+/// Pages are shared between copies, so a snapshot of a whole disk is cheap. `None` is a hole that
+/// reads as zeros.
 #[derive(Clone, Default)]
 struct Image {
     pages: Vec<Option<Page>>,
@@ -46,7 +47,7 @@ impl Image {
         )
     }
 
-    /// Cuts or extends. Bytes behind the end never come back.
+    /// Truncates or extends. Truncated bytes never reappear.
     fn set_len(&mut self, len: u64) {
         self.len = len;
         self.pages
@@ -70,7 +71,8 @@ impl Image {
     }
 }
 
-/// Calls `f(page, range within the page, place within the whole)` for each page that a range touches.
+/// Calls `f(page, range within the page, position within the whole range)` for each page that a
+/// range overlaps.
 fn for_each_page(
     position: u64,
     count: usize,
@@ -86,20 +88,20 @@ fn for_each_page(
     }
 }
 
-/// A file. Pages that are not dirty and differ all the same were lost by a failed sync.
+/// A file. A clean page that differs from the device was lost by a failed sync.
 #[derive(Clone, Default)]
 pub(super) struct Content {
     /// The page cache.
     live: Image,
     medium: Image,
-    /// Pages that the next sync hands to the medium.
+    /// Pages that the next sync writes to the device.
     dirty: BTreeSet<usize>,
-    /// Lengths (first, last) that the medium may hold instead of its own since the last sync.
+    /// Inclusive ranges of unsynced file lengths, any of which may survive power loss.
     unsynced_lens: Vec<(u64, u64)>,
 }
 
 impl Content {
-    /// A file that is all on the medium.
+    /// Creates a fully synced file.
     pub(super) fn durable(bytes: &[u8]) -> Content {
         let mut content = Content::default();
         content.write(bytes, 0);
@@ -115,7 +117,7 @@ impl Content {
         self.live.pages.iter().flatten().count() as u64
     }
 
-    /// Bytes of a write that fit if only `pages_max` pages can be allocated.
+    /// Returns how many bytes of a write fit if only `pages_max` pages can be allocated.
     pub(super) fn fitting(&self, position: u64, count: usize, mut pages_max: u64) -> usize {
         let mut fitting = count;
         for_each_page(position, count, |number, _, at| {
@@ -133,7 +135,8 @@ impl Content {
         self.live.read(buf, position)
     }
 
-    /// Drops the clean pages of the range from the page cache, then reads: what a failed sync lost shows.
+    /// Evicts the range's clean pages from the page cache, then reads. This exposes data lost by a
+    /// failed sync.
     pub(super) fn read_medium(&mut self, buf: &mut [u8], position: u64) -> usize {
         for_each_page(position, buf.len(), |number, _, _| {
             if !self.dirty.contains(&number) && number < self.live.pages.len() {
@@ -166,7 +169,8 @@ impl Content {
         self.unsynced_lens.push((len, len));
     }
 
-    /// Fills holes below `len` with pages of zeros, as many as `pages_max`; whether that was enough.
+    /// Fills the holes below `len` with zero pages. Returns false, and changes nothing, if that
+    /// needs more than `pages_max` pages.
     pub(super) fn allocate(&mut self, len: u64, pages_max: u64) -> bool {
         let pages = len.div_ceil(PAGE_BYTES as u64) as usize;
         let holes: Vec<usize> = (0..pages)
@@ -194,7 +198,7 @@ impl Content {
         self.unsynced_lens.clear();
     }
 
-    /// What Linux does when a write-back fails: some pages got through, and all count as clean.
+    /// Simulates a failed write-back on Linux: some pages are written, and all are marked clean.
     pub(super) fn fail_sync(&mut self, rng: &mut Rng) {
         for number in std::mem::take(&mut self.dirty) {
             if rng.below(2) == 0 {
@@ -203,8 +207,8 @@ impl Content {
         }
     }
 
-    /// Hands some dirty page to the medium, as the kernel does at any time: so the medium may hold what a page was
-    /// between two writes.
+    /// May write back a random dirty page, as the kernel can at any time. The device may thus hold
+    /// a page's state between two writes.
     pub(super) fn write_back_some(&mut self, rng: &mut Rng) {
         let pick = rng.below(self.dirty.len() as u64 + 1) as usize;
         if let Some(number) = self.dirty.iter().nth(pick).copied() {
@@ -213,7 +217,7 @@ impl Content {
         }
     }
 
-    /// The file after power loss.
+    /// Returns the file as power loss leaves it.
     pub(super) fn crashed(&self, survival: Survival, rng: &mut Rng) -> Content {
         let mut image = self.medium.clone();
         for number in &self.dirty {
@@ -255,7 +259,7 @@ impl Content {
         }
     }
 
-    /// Damage from outside: changes cache and medium alike.
+    /// Simulates external corruption: flips a bit in both the cache and the device.
     pub(super) fn flip(&mut self, byte: u64, bit: u8) {
         assert!(
             byte < self.live.len && bit < 8,
@@ -266,7 +270,7 @@ impl Content {
         self.medium.page_mut(number)[within] ^= 1 << bit;
     }
 
-    /// Damage from outside: cuts cache and medium alike.
+    /// Simulates external corruption: truncates both the cache and the device.
     pub(super) fn cut(&mut self, len: u64) {
         self.set_len(len);
         self.sync();
@@ -279,7 +283,7 @@ impl Content {
     }
 }
 
-/// The first bytes of one page, the rest of the other.
+/// Builds a torn page: the first bytes of `head`, and the rest of `tail`.
 fn torn(head: Option<Page>, tail: Option<Page>, rng: &mut Rng) -> Page {
     let mut page = tail.unwrap_or_else(|| Arc::new([0; PAGE_BYTES]));
     let cut = rng.below(PAGE_BYTES as u64 + 1) as usize;

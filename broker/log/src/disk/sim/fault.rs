@@ -1,4 +1,4 @@
-//! Faults to order: which call fails, and how.
+//! Fault injection: selects the calls that fail, and their error.
 
 use std::io;
 use std::path::Path;
@@ -12,9 +12,9 @@ pub enum SimOp {
     Open,
     /// `DiskFile::read_at` and `read_at_medium`.
     Read,
-    /// `DiskFile::write_at`: fails after some of the bytes.
+    /// `DiskFile::write_at`. On failure, a prefix of the bytes is written.
     Write,
-    /// `DiskFile::sync`: some pages reach the medium, and all count as clean.
+    /// `DiskFile::sync`. On failure, some pages reach the device and all are marked clean.
     Sync,
     /// `DiskFile::truncate`.
     Truncate,
@@ -34,7 +34,7 @@ pub enum SimOp {
     SyncDir,
 }
 
-/// Makes calls fail with EIO, unless it says otherwise. Without a filter every call matches.
+/// Makes matching calls fail, with EIO by default. Without a filter, every call matches.
 #[derive(Clone, Debug)]
 pub struct Fault {
     op: Option<SimOp>,
@@ -45,7 +45,7 @@ pub struct Fault {
 }
 
 impl Fault {
-    /// Every call fails from now on: the disk is gone.
+    /// Fails every call from now on, like a dead disk.
     pub fn every() -> Fault {
         Fault {
             op: None,
@@ -56,7 +56,7 @@ impl Fault {
         }
     }
 
-    /// The next such call fails, once.
+    /// Fails the next call of this kind, once.
     pub fn once(op: SimOp) -> Fault {
         Fault {
             op: Some(op),
@@ -65,7 +65,7 @@ impl Fault {
         }
     }
 
-    /// Only calls whose path contains this text (for open files the path they were opened with).
+    /// Matches only calls whose path contains `part`. An open file has the path it was opened with.
     pub fn on_path(self, part: &str) -> Fault {
         Fault {
             path_part: part.to_owned(),
@@ -73,7 +73,7 @@ impl Fault {
         }
     }
 
-    /// That many matching calls succeed first.
+    /// Lets this many matching calls succeed first.
     pub fn after(self, calls: u64) -> Fault {
         Fault {
             skip: calls,
@@ -81,7 +81,7 @@ impl Fault {
         }
     }
 
-    /// That many matching calls fail.
+    /// Fails this many matching calls.
     pub fn times(self, calls: u64) -> Fault {
         Fault {
             times: calls,
@@ -89,24 +89,24 @@ impl Fault {
         }
     }
 
-    /// With ENOSPC instead of EIO.
+    /// Fails with ENOSPC instead of EIO.
     pub fn full(self) -> Fault {
         self.with_errno(Errno::NOSPC.raw_os_error())
     }
 
-    /// With this error of the operating system instead of EIO.
+    /// Fails with this OS error instead of EIO.
     pub fn with_errno(self, errno: i32) -> Fault {
         Fault { errno, ..self }
     }
 }
 
-/// Names an injected fault, to ask how often it has struck.
+/// Identifies an injected fault, to query how often it has triggered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FaultId(usize);
 
 #[derive(Clone, Default)]
 pub(super) struct Faults {
-    /// Each with its matching calls so far and the failures among them.
+    /// Each fault with its counts of matching calls and of failed calls.
     armed: Vec<(Fault, u64, u64)>,
 }
 
@@ -120,7 +120,7 @@ impl Faults {
         self.armed[number].2
     }
 
-    /// Counts a call; the error if it is to fail.
+    /// Counts a call and returns an error if a fault triggers.
     pub(super) fn check(&mut self, op: SimOp, path: &Path) -> io::Result<()> {
         let mut error = None;
         for (fault, calls, struck) in &mut self.armed {

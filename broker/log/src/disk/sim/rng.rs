@@ -1,4 +1,4 @@
-//! The simulated disk's own randomness: all of it follows from a seed.
+//! The simulated disk's seeded random number generator.
 
 /// SplitMix64 (Steele, Lea, Flood 2014): small, and good enough to pick faults.
 #[derive(Clone)]
@@ -17,7 +17,7 @@ impl Rng {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number below `bound`, which is not 0.
+    /// Returns a number below `bound`, which must not be 0.
     pub(super) fn below(&mut self, bound: u64) -> u64 {
         self.next() % bound
     }

@@ -7,7 +7,7 @@ fn open(disk: &SimDisk, path: &str) -> Arc<dyn DiskFile> {
     disk.open(Path::new(path), true).unwrap()
 }
 
-/// A file with 10,000 synced bytes of 1 and its name durable.
+/// A file with 10,000 synced bytes of value 1, and a durable directory entry.
 fn with_synced_file() -> (SimDisk, Arc<dyn DiskFile>) {
     let disk = SimDisk::new(1);
     disk.put(Path::new(F), &[1; 10_000]);
@@ -15,7 +15,7 @@ fn with_synced_file() -> (SimDisk, Arc<dyn DiskFile>) {
     (disk, file)
 }
 
-/// What `F` may hold after power loss, over many seeds.
+/// The possible contents of `F` after a power loss, over many seeds.
 fn outcomes(disk: &SimDisk) -> Vec<Option<Vec<u8>>> {
     (0..300)
         .map(|seed| disk.crash(Survival::Seeded(seed)).read(Path::new(F)))

@@ -1,4 +1,5 @@
-//! Names of the simulated disk: directories as processes see them and as the medium holds them, and the changes between.
+//! The simulated disk's namespace: directories as processes see them, their durable state, and the
+//! unsynced changes.
 
 use super::content::{Content, Survival};
 use super::rng::Rng;
@@ -9,7 +10,7 @@ use std::path::{Path, PathBuf};
 pub(super) type NodeId = u64;
 const ROOT: NodeId = 0;
 
-/// A name in a directory.
+/// A directory entry: the parent directory and the name.
 type Place = (NodeId, String);
 
 #[derive(Clone)]
@@ -18,7 +19,7 @@ enum Node {
         live: BTreeMap<String, NodeId>,
         durable: BTreeMap<String, NodeId>,
     },
-    /// `names`: how many live directories' entries lead to it.
+    /// `names` is the link count: the number of live directory entries for this file.
     File {
         content: Content,
         handles: u32,
@@ -26,13 +27,14 @@ enum Node {
     },
 }
 
-/// A change of names that no sync of all its directories has made durable. Power loss keeps or loses it as a whole.
+/// A namespace change whose directories have not all been synced. Power loss keeps or loses it
+/// atomically.
 #[derive(Clone)]
 struct Change {
     node: NodeId,
-    /// Removed here, unless another node has taken the place.
+    /// The entry to remove, unless it now refers to another node.
     from: Option<Place>,
-    /// Put here, replacing what was there.
+    /// The entry to create or replace.
     to: Option<Place>,
     unsynced: BTreeSet<NodeId>,
 }
@@ -51,7 +53,7 @@ pub(super) struct Tree {
     nodes: BTreeMap<NodeId, Node>,
     next: NodeId,
     changes: Vec<Change>,
-    /// Nodes there were after unreachable ones were last dropped.
+    /// Node count after the last garbage collection.
     nodes_swept: usize,
 }
 
@@ -69,7 +71,7 @@ impl Tree {
         }
     }
 
-    // ---- looking ----
+    // ---- lookups ----
 
     fn find(&self, path: &Path) -> io::Result<NodeId> {
         path.iter().try_fold(ROOT, |dir, name| {
@@ -156,7 +158,7 @@ impl Tree {
         }
     }
 
-    // ---- changing names ----
+    // ---- namespace changes ----
 
     /// Opens a file; `close` must follow.
     pub(super) fn open(&mut self, path: &Path, create: bool) -> io::Result<NodeId> {
@@ -296,7 +298,7 @@ impl Tree {
         }
     }
 
-    /// Counts the names of every file anew.
+    /// Recomputes the link count of every file.
     fn count_names(&mut self) {
         let mut leads_to = Vec::new();
         for node in self.nodes.values_mut() {
@@ -310,7 +312,7 @@ impl Tree {
         }
     }
 
-    /// Pages that files take: those with a name, and those that are open without one.
+    /// Returns the pages used by files that are linked or still open.
     pub(super) fn used_pages(&self) -> u64 {
         let files = self.nodes.values().map(|node| match node {
             Node::File {
@@ -331,7 +333,8 @@ impl Tree {
         for change in &mut self.changes {
             change.unsynced.remove(&dir);
         }
-        // A change brings along the earlier ones of the same names, or it would undo what they did.
+        // Earlier changes to the same entries become durable too; applied later, they would undo
+        // this one.
         let mut places = BTreeSet::new();
         let mut durable: Vec<Change> = Vec::new();
         for change in std::mem::take(&mut self.changes).into_iter().rev() {
@@ -365,7 +368,7 @@ impl Tree {
         }
     }
 
-    /// The names and contents after power loss.
+    /// Returns the tree as power loss leaves it.
     pub(super) fn crashed(&self, survival: Survival, rng: &mut Rng) -> Tree {
         let mut tree = self.clone();
         for change in std::mem::take(&mut tree.changes) {
@@ -384,13 +387,13 @@ impl Tree {
                 Node::File { content, .. } => *content = content.crashed(survival, rng),
             }
         }
-        // Only of what is reached: a name in a directory that is gone counts for nothing.
+        // Count only reachable links: an entry in a lost directory does not count.
         let mut tree = tree.without_handles();
         tree.count_names();
         tree
     }
 
-    /// A copy that no open file belongs to.
+    /// Returns the tree with all file handles closed.
     pub(super) fn without_handles(mut self) -> Tree {
         for node in self.nodes.values_mut() {
             if let Node::File { handles, .. } = node {
@@ -402,7 +405,7 @@ impl Tree {
         self
     }
 
-    /// Drops nodes that nothing leads to, once they may be half of all.
+    /// Drops unreachable nodes, once the node count has doubled since the last collection.
     fn sweep(&mut self) {
         if self.nodes.len() < 2 * self.nodes_swept + 16 && self.nodes_swept > 0 {
             return;

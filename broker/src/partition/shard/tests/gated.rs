@@ -1,4 +1,4 @@
-//! A disk that waits.
+//! A disk whose operations can be blocked.
 
 use std::io;
 use std::path::Path;
@@ -7,7 +7,7 @@ use std::sync::{Arc, RwLock};
 
 use headwater_log::{Disk, DiskFile, DiskSpace};
 
-/// A disk on which directories are synced while a gate is open.
+/// A disk whose directory syncs block while a gate is closed.
 pub(super) struct Gated {
     pub(super) disk: Arc<dyn Disk>,
     pub(super) gate: Arc<Gate>,
@@ -16,9 +16,9 @@ pub(super) struct Gated {
 #[derive(Default)]
 pub(super) struct Gate {
     pub(super) open: RwLock<()>,
-    /// Sync marks are written while this one is open.
+    /// Writes of sync marks block while this lock is held for writing.
     pub(super) marks: RwLock<()>,
-    /// Somebody has come to it.
+    /// Set when a directory sync arrives at the gate.
     pub(super) reached: AtomicBool,
 }
 

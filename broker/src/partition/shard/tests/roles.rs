@@ -1,4 +1,4 @@
-//! Replicas whose leader changes.
+//! Tests of replicas whose leader changes.
 
 use headwater_core::ids::{BrokerEpoch, BrokerId};
 use headwater_core::replica::{Diverged, Fetch, Peer};
@@ -13,7 +13,7 @@ const OTHER: Peer = Peer {
 };
 
 impl Bench {
-    /// Leads with another replica: nothing is committed that it does not report.
+    /// Leads with a second in-sync replica, so nothing is committed until that one reports it.
     fn lead(&self, epoch: u32) {
         let lead = Role::Lead {
             unclean: None,
@@ -36,7 +36,7 @@ impl Bench {
         self.shard.send(Message::Role(self.handle.key, follow));
     }
 
-    /// Follows a leader that says at once how far the logs agree.
+    /// Follows a leader that immediately reports a divergence at `end`.
     fn cut(&self, epoch: u32, end: u64) {
         self.follow(epoch);
         let last_epoch = self.view().last_epoch();
@@ -71,7 +71,7 @@ fn a_record_that_was_cut_never_comes_back() {
     let bench = Bench::start_on(|_| Arc::new(disk.clone()));
     let key = bench.handle.key;
     for round in 0..4 {
-        // More than a segment, and with each cut some of what came before.
+        // Append more than a segment. Each truncation also removes some of it.
         bench.lead(2 + 2 * round);
         for _ in 0..8 {
             bench.append().unwrap();
@@ -109,7 +109,7 @@ fn a_log_is_not_cut_while_its_sync_mark_may_still_be_raised() {
     bench.lead(2);
     bench.append().unwrap();
     let closed = gate.marks.write().unwrap();
-    // Confirmed before its mark is written.
+    // This append is confirmed before its mark is written.
     bench.append().unwrap();
     bench.cut(3, 1);
     std::thread::sleep(Duration::from_millis(200));

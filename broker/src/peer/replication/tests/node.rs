@@ -1,4 +1,4 @@
-//! What of a broker replicates: partitions, storage threads and the reconciler, without the rest.
+//! The replicating part of a broker: partitions, storage threads and the reconciler.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
@@ -56,7 +56,7 @@ pub(super) const TOPIC: TopicId = TopicId(Uuid::from_u128(0x70));
 const PATIENCE: Duration = Duration::from_secs(60);
 const SHARDS: usize = 2;
 
-/// A cluster with one topic.
+/// Builds the image of a cluster with one topic.
 pub(super) fn cluster(brokers: u32, replicas: u32, partitions: u32) -> Image {
     let mut image = Image::default();
     let storage = |broker: u32| StorageId(Uuid::from_u128(u128::from(broker)));
@@ -95,35 +95,33 @@ pub(super) fn cluster(brokers: u32, replicas: u32, partitions: u32) -> Image {
     image
 }
 
-/// A broker under its present registration.
+/// Returns a broker's id with its current epoch.
 pub(super) fn peer(image: &Image, broker: BrokerId) -> Peer {
     let epoch = image.broker(broker).unwrap().epoch;
     Peer { broker, epoch }
 }
 
-/// Several brokers.
 pub(super) struct Nodes {
     nodes: Vec<Node>,
     runtime: Runtime,
 }
 
-/// A broker.
 pub(super) struct Node {
     pub(super) id: BrokerId,
     pub(super) peer: Peer,
-    /// The way to it.
+    /// The proxy through which other brokers reach it.
     pub(super) relay: Relay,
     image: Arc<ArcSwap<Image>>,
     registry: Arc<Registry>,
     reconciler: Mutex<Reconciler>,
-    /// What its leaders ask the metadata for.
+    /// The ISR changes that its leaders propose.
     pub(super) in_sync: Arc<InSyncProposals>,
     peers: Arc<Peers>,
     dir: tempfile::TempDir,
 }
 
 impl Nodes {
-    /// Brokers 1 to `count` that have carried out an image.
+    /// Starts brokers 1 to `count` and reconciles them with `image`.
     pub(super) fn start(image: &Image, count: u32) -> Nodes {
         let runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = { runtime }.worker_threads(2).enable_all().build().unwrap();
@@ -136,12 +134,12 @@ impl Nodes {
         nodes
     }
 
-    /// Every broker learns of an image.
+    /// Reconciles every broker with `image`.
     pub(super) fn carry_out(&self, image: &Image) {
         self.nodes.iter().for_each(|node| node.carry_out(image));
     }
 
-    /// Has the metadata take what a partition's leader asks for, until all of its replicas are in sync.
+    /// Applies the leader's ISR proposals until all replicas of the partition are in sync.
     pub(super) fn bring_in_sync(&self, image: &mut Image, key: PartitionKey) {
         loop {
             let partition = image.partition(key).unwrap();
@@ -155,17 +153,17 @@ impl Nodes {
         }
     }
 
-    /// Runs to its end, or fails.
+    /// Runs `task` to completion, panicking after a timeout.
     pub(super) fn run<T>(&self, task: impl Future<Output = T>) -> T {
         let task = async { tokio::time::timeout(PATIENCE, task).await };
-        self.runtime.block_on(task).expect("it takes too long")
+        self.runtime.block_on(task).expect("the task timed out")
     }
 
     pub(super) fn node(&self, id: BrokerId) -> &Node {
         &self.nodes[id.0 as usize - 1]
     }
 
-    /// Of a partition with two replicas.
+    /// Returns the leader and follower of a partition with two replicas.
     pub(super) fn leader_and_follower(&self, key: PartitionKey) -> (&Node, &Node) {
         let image = self.nodes[0].image.load();
         let partition = image.partition(key).unwrap();
@@ -277,7 +275,7 @@ impl Node {
         self.reconciler.lock().dispose();
     }
 
-    /// Whether a log is on its disk.
+    /// Whether the partition's log exists on this broker's disk.
     pub(super) fn has_files(&self, key: PartitionKey) -> bool {
         self.dir.path().join(Log::dir(key)).exists()
     }
@@ -290,7 +288,7 @@ impl Node {
         self.registry.get(key).unwrap().published().unwrap()
     }
 
-    /// Waits until the partition shows what is asked for.
+    /// Waits until the partition's published state satisfies `condition`.
     pub(super) async fn until(&self, key: PartitionKey, so: impl Fn(&Published) -> bool) {
         let handle = self.registry.get(key).unwrap();
         let waiter = Arc::new(Waiter::default());
@@ -303,14 +301,14 @@ impl Node {
         }
     }
 
-    /// All batches.
+    /// Returns all batches of the log.
     pub(super) fn bytes(&self, key: PartitionKey) -> Bytes {
         let view = self.shown(key).view.clone();
         let read = view.read(view.log_start(), Offset::MAX, usize::MAX);
         read.unwrap().bytes
     }
 
-    /// Appends a record of so many bytes.
+    /// Appends a record of `bytes` bytes.
     pub(super) async fn append(
         &self,
         key: PartitionKey,
@@ -321,7 +319,7 @@ impl Node {
         partition.start_append(acks, bytes).await.unwrap()
     }
 
-    /// Begins a stream to this broker as if from another.
+    /// Opens a replication stream to this broker, posing as `peer`.
     pub(super) async fn say_hello(&self, cluster: String, peer: Peer) -> Result<(), Status> {
         let (requests, body) = mpsc::channel(1);
         let follower = v1::ReplicateFollower {

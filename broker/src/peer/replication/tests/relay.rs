@@ -1,4 +1,4 @@
-//! A way between two brokers that can be cut.
+//! A TCP proxy between two brokers that can drop and block connections.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// Passes bytes on to an address.
+/// Forwards bytes to an address.
 #[derive(Clone)]
 pub(super) struct Relay {
     pub(super) address: SocketAddr,
@@ -63,22 +63,22 @@ impl Relay {
         }
     }
 
-    /// Bytes that have passed, both ways.
+    /// Returns the bytes forwarded in both directions.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes.load(Ordering::Relaxed)
     }
 
-    /// Ends all connections.
+    /// Drops all current connections.
     pub(super) fn cut(&self) {
         self.cuts.send_modify(|cuts| *cuts += 1);
     }
 
-    /// Lets new connections wait.
+    /// Blocks new connections.
     pub(super) fn close(&self) {
         self.is_open.send_replace(false);
     }
 
-    /// Lets them through.
+    /// Unblocks new connections.
     pub(super) fn open(&self) {
         self.is_open.send_replace(true);
     }

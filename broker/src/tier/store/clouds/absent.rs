@@ -1,4 +1,4 @@
-//! Takes the place of the module `clouds` in a build without the feature of that name.
+//! Stub for the `clouds` module in builds without that feature.
 
 use opendal::Operator;
 

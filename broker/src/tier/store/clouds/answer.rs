@@ -1,18 +1,21 @@
-//! What a store's answer says of the store itself. opendal knows which objects are absent, taken or asked for too often;
-//! all else is one and the same to it, whether it passes or stays.
+//! Classifies the responses that indicate a problem with the store itself. opendal recognizes
+//! missing objects, conflicts and throttling, but does not distinguish other errors as transient or
+//! permanent.
 
 use headwater_tier::store::{StoreErrorKind, Verdict};
 use http::{HeaderMap, Response, StatusCode, header};
 use opendal::{ErrorKind, HttpBody};
 use serde::Deserialize;
 
-/// An answer about an object as it came; one about the store as an error with a [`Verdict`].
+/// Passes a response about an object through unchanged. Converts one about the store into an error
+/// with a [`Verdict`].
 pub(super) async fn judged(answer: Response<HttpBody>) -> opendal::Result<Response<HttpBody>> {
     let status = answer.status();
-    // Whoever stands before a store answers with pages while it is away.
+    // Proxies in front of a store return HTML error pages while it is down, so exclude 5xx.
     if is_page(answer.headers()) && !status.is_server_error() {
         let said = format!(
-            "a web page answers ({status}) where a store should: a login page, a proxy, or another port of the server"
+            "received a web page ({status}) instead of an object store response: a login page, \
+             a proxy, or another port of the server"
         );
         return Err(error(StoreErrorKind::NoStore, said));
     }
@@ -35,7 +38,7 @@ pub(super) async fn judged(answer: Response<HttpBody>) -> opendal::Result<Respon
     Err(error(kind, said))
 }
 
-/// An error that is tried again if it may pass.
+/// Builds an error that is retried if its kind is transient.
 pub(super) fn error(kind: StoreErrorKind, said: String) -> opendal::Error {
     let passes = matches!(
         kind,
@@ -46,7 +49,8 @@ pub(super) fn error(kind: StoreErrorKind, said: String) -> opendal::Error {
         .set_source(Verdict { kind, said })
 }
 
-/// What is wrong with the store, by its own code; `None` if nothing is, as far as the answer says.
+/// Maps a store's error code to an error kind. Returns `None` if the response does not indicate a
+/// problem with the store.
 ///
 /// The codes: <https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html>,
 /// <https://learn.microsoft.com/rest/api/storageservices/blob-service-error-codes>,
@@ -63,7 +67,7 @@ fn kind(status: StatusCode, code: &str) -> Option<StoreErrorKind> {
         | "InvalidResourceName" => StoreErrorKind::NoStore,
         "QuotaExceeded" | "XMinioStorageFull" => StoreErrorKind::Full,
         "rateLimitExceeded" | "userRateLimitExceeded" => StoreErrorKind::Throttled,
-        // Broken off or damaged on the way.
+        // The request was interrupted or corrupted in transit.
         "RequestTimeout"
         | "IncompleteBody"
         | "BadDigest"
@@ -72,20 +76,21 @@ fn kind(status: StatusCode, code: &str) -> Option<StoreErrorKind> {
         "ExpiredToken" | "InvalidToken" | "TokenRefreshRequired" | "InvalidAuthenticationInfo" => {
             StoreErrorKind::Denied
         }
-        // A lifecycle rule has put the object where it cannot be read.
+        // A lifecycle rule has archived the object.
         "InvalidObjectState" | "BlobArchived" | "BlobBeingRehydrated" => StoreErrorKind::Other,
-        // It wants the bucket in the name of the host.
+        // The store requires virtual-hosted-style addressing.
         "SecondLevelDomainForbidden" => StoreErrorKind::Unsupported,
         "InvalidArgument" | "InvalidRequest" | "UnsupportedHeader" | "FeatureVersionMismatch" => {
             StoreErrorKind::Unsupported
         }
         _ => match status.as_u16() {
-            // Opendal knows these: not changed, more is to come, absent, taken, no such range, too often.
+            // opendal handles these: not modified, resume incomplete, not found, conflict, invalid
+            // range, too many requests.
             304 | 308 | 404 | 409 | 412 | 416 | 429 => return None,
             401 | 403 => StoreErrorKind::Denied,
             405 | 501 => StoreErrorKind::Unsupported,
             507 => StoreErrorKind::Full,
-            // To another region, or another server.
+            // A redirect to another region or server.
             300..=399 => StoreErrorKind::NoStore,
             400..=499 => StoreErrorKind::Other,
             _ => return None,
@@ -99,7 +104,7 @@ fn is_page(headers: &HeaderMap) -> bool {
     kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"))
 }
 
-/// What a store calls an error.
+/// The code and message of a store's error response.
 #[derive(Debug, Default, Deserialize, PartialEq)]
 #[serde(default, rename_all = "PascalCase")]
 struct Said {
@@ -107,7 +112,7 @@ struct Said {
     message: String,
 }
 
-/// The same as Google says it in JSON.
+/// Google's JSON form of an error response.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct GoogleAnswer {
@@ -136,12 +141,12 @@ impl Said {
             },
             Err(_) => quick_xml::de::from_reader(body).unwrap_or_default(),
         };
-        // Azure has it in a header, too, for answers without a body.
+        // Azure also sends the code in a header, for responses without a body.
         let code = headers.get("x-ms-error-code");
         if let Some(code) = code.and_then(|code| code.to_str().ok()) {
             code.clone_into(&mut said.code);
         }
-        // Azure's next lines are the number of the request and the time.
+        // Azure appends the request id and the time as further lines.
         let first = said.message.lines().next().unwrap_or_default();
         said.message = first.to_owned();
         said
@@ -227,7 +232,7 @@ mod tests {
                 .await
                 .unwrap();
             assert_eq!((page.kind, passes), (Kind::NoStore, false), "{status}");
-            assert!(page.said.contains("a web page answers"), "{page:?}");
+            assert!(page.said.contains("received a web page"), "{page:?}");
         }
         assert_eq!(verdict(answer(502, "text/html", page)).await, None);
     }

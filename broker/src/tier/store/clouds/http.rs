@@ -1,4 +1,5 @@
-//! HTTP for the stores: one client for all of them, made here because opendal's own panics where it cannot be made.
+//! The HTTP client for all cloud stores. Built here because opendal's own panics if it cannot be
+//! built.
 
 use std::time::Duration;
 
@@ -6,18 +7,18 @@ use anyhow::Context as _;
 use opendal::HttpTransporter;
 use opendal_http_transport_reqwest::ReqwestTransport;
 
-/// A server that does not answer a connection within this time is taken to be down.
+/// A server that does not accept a connection within this time is considered down.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A transport. Where the address is encrypted, servers are held to the system's certificate authorities, or to
-/// Mozilla's where the system has none, as in an image with nothing but our programs.
+/// Builds the transport. With `encrypted`, verifies servers against the system's root certificates,
+/// or Mozilla's if the system has none, as in an image that contains only our binaries.
 pub(super) fn transport(encrypted: bool) -> anyhow::Result<HttpTransporter> {
-    // No harm if another part of the process has chosen already.
+    // Fails harmlessly if the process has already installed a provider.
     drop(rustls::crypto::ring::default_provider().install_default());
     let client = match encrypted {
         false => builder().tls_certs_only([]).build(),
         true => builder().build().or_else(|error| {
-            tracing::info!(%error, "the system has no certificate authorities; Mozilla's are used");
+            tracing::info!(%error, "no system root certificates found; using Mozilla's");
             builder().tls_certs_only(mozilla()).build()
         }),
     };
@@ -33,7 +34,7 @@ fn mozilla() -> impl Iterator<Item = reqwest::Certificate> {
 fn builder() -> reqwest::ClientBuilder {
     reqwest::Client::builder()
         .connect_timeout(CONNECT_TIMEOUT)
-        // A redirected write could go around the condition that it is sent under.
+        // A redirect could bypass the precondition of a conditional write.
         .redirect(reqwest::redirect::Policy::none())
         .user_agent(concat!("headwater/", env!("CARGO_PKG_VERSION")))
 }

@@ -1,7 +1,7 @@
-//! Requests to a store: signed, sent, and their answers judged.
+//! Signs and sends store requests, and classifies their responses.
 //!
-//! opendal could sign them too, but takes all trouble with credentials for their absence: whoever gives them may only be
-//! unwell, and what passes is tried again here.
+//! opendal could sign them, but treats every credential error as missing credentials. Here a
+//! transient failure of the credential provider is retried.
 
 use std::error::Error;
 
@@ -14,13 +14,13 @@ use reqsign_file_read_tokio::TokioFileRead;
 use super::answer;
 use super::sources::Sources;
 
-/// Sends what opendal wants sent.
+/// A transport that signs opendal's requests.
 struct Signed<C: SigningCredential> {
     signer: Signer<C>,
     http: HttpTransporter,
 }
 
-/// The operator with its requests signed. It must not sign them itself.
+/// Installs a signing transport in an operator, which must be configured to skip its own signing.
 pub(super) fn signed<C: SigningCredential>(
     operator: Operator,
     http: HttpTransporter,
@@ -42,7 +42,7 @@ impl<C: SigningCredential> HttpTransport for Signed<C> {
         let (mut parts, body) = request.into_parts();
         let signed = self.signer.sign(&mut parts, None).await;
         signed.map_err(|error| not_signed(&error))?;
-        // The client writes it as the version of HTTP wants it.
+        // The client sets this itself, as the HTTP version requires.
         parts.headers.remove(header::HOST);
         let answer = self.http.fetch(Request::from_parts(parts, body)).await?;
         answer::judged(answer).await
@@ -54,7 +54,7 @@ fn not_signed(error: &reqsign_core::Error) -> opendal::Error {
         true => StoreErrorKind::Unavailable,
         false => StoreErrorKind::Denied,
     };
-    // Those between them say where was asked, and with what.
+    // Skip the intermediate errors: they contain the request's URL and parameters.
     let mut root: &dyn Error = error;
     while let Some(source) = root.source() {
         root = source;

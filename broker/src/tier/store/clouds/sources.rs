@@ -1,4 +1,4 @@
-//! Where the credentials of a store come from.
+//! Credential providers for the cloud stores.
 
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,11 +10,11 @@ use reqsign_google as google;
 
 use super::super::credentials::Credentials;
 
-/// What the tier does with Google's objects.
+/// The OAuth scope that the tier needs for Google Cloud Storage.
 const GOOGLE_SCOPE: &str = "https://www.googleapis.com/auth/devstorage.read_write";
 
-/// Places where credentials may be, in their order. The first that is set up decides, also if it fails: with what the next
-/// one has the broker would work as somebody else, and for hours.
+/// An ordered chain of credential providers. The first configured one is final even if it fails:
+/// falling back would make the broker use another identity, for hours.
 #[derive(Debug)]
 pub(super) struct Sources<C>(Vec<Source<C>>);
 
@@ -33,12 +33,12 @@ impl<C: Debug + Send + Sync + Unpin + 'static> ProvideCredential for Sources<C> 
     }
 }
 
-/// The role of the machine, as the cloud gives it. Most machines outside of clouds have nobody to ask, so only one that has
-/// answered before is unwell when it does not.
+/// The machine's role, from the cloud's metadata service. Most machines outside a cloud have no
+/// such service, so a failure is an error only if it has responded before.
 #[derive(Debug)]
 struct Machine<P> {
     role: P,
-    /// Variables that name an identity of the pod's own.
+    /// Environment variables that configure the pod's own identity.
     own: &'static [&'static str],
     has_answered: AtomicBool,
 }
@@ -63,7 +63,7 @@ impl<P: ProvideCredential> ProvideCredential for Machine<P> {
         }
         match self.role.provide_credential(context).await {
             Err(error) if !self.has_answered.load(Ordering::Relaxed) => {
-                tracing::debug!(%error, "the machine gives no credentials");
+                tracing::debug!(%error, "no credentials from the machine's role");
                 Ok(None)
             }
             given => {
@@ -74,7 +74,7 @@ impl<P: ProvideCredential> ProvideCredential for Machine<P> {
     }
 }
 
-/// For S3.
+/// Returns the credential providers for S3.
 pub(super) fn aws(files: Option<&Credentials>) -> anyhow::Result<Sources<aws::Credential>> {
     let Some(files) = files else {
         let own = &[
@@ -100,7 +100,7 @@ pub(super) fn aws(files: Option<&Credentials>) -> anyhow::Result<Sources<aws::Cr
     Ok(Sources(vec![Box::new(given)]))
 }
 
-/// For Google Cloud Storage.
+/// Returns the credential providers for Google Cloud Storage.
 pub(super) fn google(files: Option<&Credentials>) -> anyhow::Result<Sources<google::Credential>> {
     let Some(files) = files else {
         let role = google::VmMetadataCredentialProvider::new().with_scope(GOOGLE_SCOPE);
@@ -114,12 +114,11 @@ pub(super) fn google(files: Option<&Credentials>) -> anyhow::Result<Sources<goog
     Ok(Sources(vec![Box::new(given.with_scope(GOOGLE_SCOPE))]))
 }
 
-/// How requests to Google are signed.
 pub(super) fn google_signer() -> google::RequestSigner {
     google::RequestSigner::new("storage").with_scope(GOOGLE_SCOPE)
 }
 
-/// For Azure Blob Storage.
+/// Returns the credential providers for Azure Blob Storage.
 pub(super) fn azure(
     account: &str,
     files: Option<&Credentials>,
@@ -151,7 +150,8 @@ mod tests {
 
     use super::*;
 
-    /// A cloud whose service for roles is unwell, and whose machines would give credentials to everybody.
+    /// A mock cloud whose role service fails, and whose metadata service would grant credentials to
+    /// any caller.
     #[derive(Clone, Debug, Default)]
     struct Cloud {
         asked: Arc<Mutex<Vec<String>>>,
@@ -224,7 +224,7 @@ mod tests {
         assert!(cloud.asked.lock().unwrap().is_empty());
     }
 
-    /// Gives what is ordered, the last first.
+    /// Returns the scripted results, last first.
     #[derive(Debug)]
     struct Role(Mutex<Vec<Option<&'static str>>>);
 

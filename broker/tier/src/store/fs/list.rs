@@ -1,4 +1,4 @@
-//! Listing a directory in the order of the keys, which is not that of the names: `a-b` comes before `a/b`.
+//! Lists a directory in key order, which differs from name order: `a-b` sorts before `a/b`.
 
 use std::io;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use super::{Inner, Listed, is_absent, key};
 
 impl Inner {
-    /// Objects whose key begins with `prefix`, behind `after`, at most `limit`.
+    /// Lists at most `limit` objects whose key starts with `prefix` and sorts after `after`.
     pub(super) fn list(
         &self,
         prefix: &str,
@@ -14,7 +14,7 @@ impl Inner {
         limit: usize,
     ) -> io::Result<Vec<Listed>> {
         let mut listed = Vec::new();
-        // What is still to be seen, the next at the end: keys, and folders with a '/' at their end.
+        // Stack of entries to visit: keys, and directories with a trailing `/`.
         let mut ahead = vec![String::new()];
         while listed.len() < limit
             && let Some(next) = ahead.pop()
@@ -28,7 +28,7 @@ impl Inner {
             }
             match self.stat(Path::new(&next)) {
                 Ok(meta) => listed.push(Listed { key: next, meta }),
-                // Deleted at this moment.
+                // Deleted concurrently.
                 Err(error) if is_absent(&error) => {}
                 Err(error) => return Err(error),
             }
@@ -43,7 +43,7 @@ impl Inner {
         };
         let entries = names.into_iter().filter_map(|(name, is_dir)| {
             let end = if is_dir { "/" } else { "" };
-            // A file that is no object of ours has a name that no key can have, or stays visible: it harms nobody.
+            // Foreign files are listed too, which is harmless.
             let entry = format!("{folder}{name}{end}");
             (entry != format!("{}/", key::TEMPORARIES)).then_some(entry)
         });
@@ -51,7 +51,7 @@ impl Inner {
     }
 }
 
-/// Whether this is a key that is wanted, or a folder that may hold one.
+/// Returns whether `entry` is a matching key, or a directory that may contain one.
 fn may_hold(entry: &str, prefix: &str, after: Option<&str>) -> bool {
     let is_folder = entry.ends_with('/');
     let wanted = entry.starts_with(prefix) || (is_folder && prefix.starts_with(entry));

@@ -1,4 +1,5 @@
-//! File stores: the contract on a real disk and on a simulated one, and what is true after every stop.
+//! The file store: its contract on a real and a simulated disk, and its invariants after a crash at
+//! any step.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -23,7 +24,7 @@ fn open_as(disk: &SimDisk, owner: u128) -> FsStore {
     FsStore::open(Arc::new(disk.clone()), host, Uuid::from_u128(owner))
 }
 
-/// The work of these stores is done where it stands, so that nothing is ever waited for.
+/// Resolves a future immediately. These stores run their work inline, so they never wait.
 fn now<T>(future: impl Future<Output = T>) -> T {
     future.now_or_never().expect("done at once")
 }
@@ -55,8 +56,9 @@ async fn a_simulated_directory_keeps_the_contract() {
     suite::run(async || Arc::new(open(&SimDisk::new(1))) as Arc<dyn Store>).await;
 }
 
-/// Does `act` on a store with one older object and checks what is there after a stop at every step on the way: the
-/// object under `key` is absent or `bytes`, the older one is there, and the key can be taken if and only if it is free.
+/// Runs `act` on a store with one older object, and checks the state after a crash at every step:
+/// the object under `key` is absent or equals `bytes`, the older one is intact, and `put_if_absent`
+/// on the key succeeds if and only if it is absent.
 fn check_every_stop(key: &str, bytes: &Bytes, act: impl Fn(&FsStore) -> Result<(), StoreError>) {
     let disk = SimDisk::new(3);
     let old = Bytes::from_static(b"older");
@@ -93,15 +95,15 @@ fn check_every_stop(key: &str, bytes: &Bytes, act: impl Fn(&FsStore) -> Result<(
             assert_eq!(kind, there.then_some(StoreErrorKind::Exists), "{case}");
             outcomes.insert(there);
         }
-        // What was told to be there is there, again and again.
+        // An acknowledged object survives repeated crashes.
         let mut after = disk.crash(survival);
         for owner in 2..4 {
             let store = open_as(&after, owner);
-            assert_eq!(whole(&store, key).unwrap(), bytes, "told, {survival:?}");
+            assert_eq!(whole(&store, key).unwrap(), bytes, "acknowledged, {survival:?}");
             after = after.crash(survival);
         }
     }
-    assert_eq!(outcomes.len(), 2, "both ends were seen");
+    assert_eq!(outcomes.len(), 2, "both outcomes occurred");
 }
 
 #[test]
@@ -199,7 +201,7 @@ fn a_file_system_without_hard_links_can_do_no_tier_and_a_folder_that_is_closed_m
         for failed in [put, now(writer.close())] {
             let error = failed.unwrap_err();
             assert_eq!(error.kind, kind, "{error}");
-            let says_why = error.to_string().contains("makes no hard links");
+            let says_why = error.to_string().contains("does not support hard links");
             assert_eq!(says_why, kind == StoreErrorKind::Unsupported, "{error}");
         }
         assert!(files(&disk).is_empty());
@@ -325,6 +327,6 @@ fn an_object_where_a_folder_was_to_be_is_no_taken_key() {
     assert!(
         error
             .to_string()
-            .contains("an object has the name of a folder")
+            .contains("an object has the name of a directory")
     );
 }

@@ -1,27 +1,27 @@
-//! Listings that are to be gone on with, of a store that cannot start behind a key.
+//! Caches open listings, to resume them on stores that cannot start a listing after a key.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, PoisonError};
 
 use opendal::Lister;
 
-/// As many as are under way at once in a broker.
+/// The number of listings that a broker runs concurrently.
 const LISTINGS_KEPT: usize = 16;
 
-/// One for each prefix. Each has ended with a full page and goes on from there: from the front, each page would cost as much
-/// as all before it.
+/// One open listing per prefix, each paused after a full page. Restarting from the beginning would
+/// make each page cost as much as all earlier ones.
 #[derive(Default)]
 pub(super) struct Listings(Mutex<VecDeque<Listing>>);
 
 pub(super) struct Listing {
     pub(super) prefix: String,
-    /// The last key that was told.
+    /// The last key returned.
     pub(super) last: String,
     pub(super) lister: Lister,
 }
 
 impl Listings {
-    /// Takes out the listing of this prefix; gives it only if it goes on behind this key.
+    /// Removes the listing of this prefix, and returns it only if it resumes after `after`.
     pub(super) fn take(&self, prefix: &str, after: Option<&str>) -> Option<Lister> {
         let mut listings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let at = listings

@@ -1,4 +1,4 @@
-//! Which errors are told, and memory as a store.
+//! Error classification, and the store contract on the in-memory backend.
 
 use std::sync::Arc;
 
@@ -64,7 +64,7 @@ fn what_a_store_says_of_itself_counts_before_what_opendal_makes_of_it() {
         kind: StoreErrorKind::Full,
         said: "QuotaExceeded".to_owned(),
     };
-    // As it comes out of the layer of retries.
+    // The error as the retry layer returns it.
     let error = opendal::Error::new(ErrorKind::PermissionDenied, "403").set_source(verdict);
     let error = told("put", "k", &error.set_persistent());
     assert_eq!(error.kind, StoreErrorKind::Full);

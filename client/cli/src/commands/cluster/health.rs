@@ -38,10 +38,10 @@ enum Status {
     Critical,
 }
 
-/// What is wrong with a cluster, as it says itself.
+/// The cluster's health, as reported by its brokers.
 #[derive(Debug, Serialize)]
 pub(crate) struct HealthView {
-    /// Whether nothing is critical.
+    /// True if no finding is critical.
     pub(crate) healthy: bool,
     status: Status,
     findings: Vec<FindingView>,

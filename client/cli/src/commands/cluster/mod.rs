@@ -19,7 +19,6 @@ use crate::units::{show_bytes, show_many};
 /// Inspect or rebalance a cluster, or start a local one
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// What a cluster is asked.
     #[command(flatten)]
     Ask(Question),
     /// List each partition's leader, replicas and reassignment
@@ -42,7 +41,7 @@ pub(crate) enum Command {
     RunBroker(local::BrokerArgs),
 }
 
-/// What a cluster is asked.
+/// Read-only queries about the cluster.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Question {
     /// Show the cluster's id and limits
@@ -53,7 +52,6 @@ pub(crate) enum Question {
     Brokers(#[command(flatten)] OutputArgs),
 }
 
-/// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::Ask(question) => crate::interruptible(ask(question, session)).await,

@@ -1,4 +1,5 @@
-//! `headwater cluster partitions`, `rebalance`, `move` and `elect-leader`: who holds and leads what.
+//! `headwater cluster partitions`, `rebalance`, `move` and `elect-leader`: replica placement and
+//! leadership.
 
 use headwater_client::types::{PartitionMetadata, TopicMetadata};
 use serde::Serialize;
@@ -8,7 +9,7 @@ use crate::failure::{Failure, Outcome};
 use crate::output::{Answer, OutputArgs, columns};
 use crate::session::Session;
 
-/// Which partitions to show.
+/// Arguments of `cluster partitions`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ListArgs {
     /// `name` or `namespace/name` [default: all topics]
@@ -20,7 +21,7 @@ pub(crate) struct ListArgs {
     output: OutputArgs,
 }
 
-/// Where a partition is to go.
+/// Arguments of `cluster move`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct MoveArgs {
     /// `name` or `namespace/name`
@@ -42,7 +43,7 @@ pub(crate) struct MoveArgs {
     operation: OperationArgs,
 }
 
-/// Which replica is to lead.
+/// Arguments of `cluster elect-leader`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ElectArgs {
     /// `name` or `namespace/name`
@@ -59,7 +60,6 @@ pub(crate) struct ElectArgs {
     operation: OperationArgs,
 }
 
-/// Shows partitions.
 pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
     let doing = "list partitions";
     let (admin, target, coverage) = session.reporter(doing).await?;
@@ -79,7 +79,6 @@ pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
     }
 }
 
-/// Spreads replicas and leaders.
 pub(super) async fn rebalance(args: OperationArgs, session: &Session) -> Outcome {
     let (admin, _) = session.admin("rebalance the partitions").await?;
     let rebalance = async |only_look| admin.rebalance_partitions(only_look).await;
@@ -94,7 +93,7 @@ pub(super) async fn rebalance(args: OperationArgs, session: &Session) -> Outcome
     .await
 }
 
-/// Moves one partition, or ends its move.
+/// Reassigns one partition, or cancels its reassignment.
 pub(super) async fn move_one(args: MoveArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("move a partition").await?;
     let topic = target.topic(&args.topic);
@@ -108,7 +107,7 @@ pub(super) async fn move_one(args: MoveArgs, session: &Session) -> Outcome {
     carry_out(&what, &args.operation, place, Until::Moved, move_one).await
 }
 
-/// Has a broker lead with what it has.
+/// Forces an unclean leader election.
 pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("elect a leader").await?;
     let ElectArgs {

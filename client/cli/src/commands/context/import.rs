@@ -1,4 +1,4 @@
-//! `headwater context import`: a Cluster in Kubernetes becomes a context.
+//! `headwater context import`: creates a context from a Cluster in Kubernetes.
 
 use std::path::PathBuf;
 
@@ -34,7 +34,7 @@ pub(crate) struct Args {
     kube: KubeArgs,
 }
 
-/// Looks the Cluster up. The context, and whether it is to be used from now on.
+/// Looks up the Cluster. Returns its context, and whether to make it the current one.
 pub(super) async fn look(args: Args, session: &Session) -> Outcome<(Context, bool)> {
     if session.endpoint_flag().is_some() {
         return Err(Failure::usage("an imported context has no address")
@@ -60,8 +60,9 @@ pub(super) async fn look(args: Args, session: &Session) -> Outcome<(Context, boo
     Ok((context, !args.no_use))
 }
 
-/// The one kubeconfig that was named: the same context name means another Kubernetes elsewhere.
-/// Several are left to the variable.
+/// Returns the kubeconfig path if exactly one was specified, because the same context name may mean
+/// a different cluster in another file. A list of paths is not stored; `KUBECONFIG` keeps providing
+/// it.
 fn remembered(flag: Option<PathBuf>, variable: Option<std::ffi::OsString>) -> Option<PathBuf> {
     let named = flag.or_else(|| {
         let mut files = variable

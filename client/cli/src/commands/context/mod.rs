@@ -1,4 +1,4 @@
-//! `headwater context`: clusters by name.
+//! `headwater context`: named clusters.
 
 #[cfg(feature = "kubernetes")]
 mod import;
@@ -44,7 +44,6 @@ pub(crate) enum Command {
     },
 }
 
-/// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     let path = Contexts::path()?;
     let mut contexts = Contexts::load(&path)?;
@@ -135,7 +134,7 @@ impl Answer for Contexts {
     }
 }
 
-/// The cluster that would be talked to.
+/// The cluster that commands would connect to.
 #[derive(Serialize)]
 struct Shown {
     #[serde(skip_serializing_if = "Option::is_none")]

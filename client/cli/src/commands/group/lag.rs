@@ -9,10 +9,10 @@ use crate::output::{Format, OutputArgs, line, print};
 use crate::session::Session;
 use crate::units::parse_duration;
 
-/// Clears a terminal and goes to its upper left corner.
+/// Clears the terminal and moves the cursor to the top left.
 const CLEAR: &str = "\x1b[H\x1b[2J";
 
-/// Nobody reads faster; `--watch 0` would ask the broker without a pause.
+/// Minimum refresh interval, so that `--watch 0` does not poll the broker in a tight loop.
 const PAUSE_MIN: Duration = Duration::from_millis(100);
 
 /// Show a group's lag per partition
@@ -40,7 +40,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let on_screen = args.output.output == Format::Table && std::io::stdout().is_terminal();
     loop {
         let group = admin.get_group(&name).await;
-        let group = group.map_err(|error| failed("look at", &name, &error))?;
+        let group = group.map_err(|error| failed("describe", &name, &error))?;
         if args.watch.is_some() && on_screen {
             line(CLEAR)?;
         }

@@ -42,7 +42,6 @@ pub(crate) enum Command {
     },
 }
 
-/// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::List(args) => {

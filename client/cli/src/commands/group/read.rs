@@ -9,8 +9,8 @@ use crate::records::read::Sink;
 use crate::session::Session;
 use crate::stop::interrupted;
 
-/// Reads topics as a member of a group until the sink has enough, nobody reads stdout any more, or the
-/// user interrupts.
+/// Consumes topics as a group member until the sink is done, stdout is closed, or the user
+/// interrupts.
 pub(crate) async fn read(
     session: &Session,
     client: &Client,
@@ -52,7 +52,7 @@ async fn pump(consumer: &mut GroupConsumer, group: &str, sink: &mut impl Sink) -
         let batch = batch.map_err(|error| super::failed("read as", group, &error))?;
         for record in &batch.records {
             if sink.record(record)?.is_break() {
-                // The rest of the batch is for whoever reads next.
+                // Commit only up to this record. The next consumer gets the rest of the batch.
                 consumer.mark(record);
                 return sink.pause();
             }

@@ -1,4 +1,4 @@
-//! Groups as answers; field names are the API's.
+//! Output views of consumer groups. Field names match the API.
 
 use std::time::Duration;
 
@@ -11,10 +11,9 @@ use serde::Serialize;
 use crate::output::{Answer, columns, facts};
 use crate::units::{show_count, show_duration};
 
-/// What stands for what is not there.
+/// Placeholder for a missing value in tables.
 const NONE: &str = "-";
 
-/// All groups.
 #[derive(Serialize)]
 pub(super) struct GroupList {
     groups: Vec<SummaryView>,
@@ -48,7 +47,7 @@ impl From<Group> for SummaryView {
                 GroupState::Unspecified => "unknown",
             },
             assignor: match (group.kind(), group.assignor()) {
-                // What Kafka's clients have agreed on.
+                // For classic groups, the protocol that the Kafka clients negotiated.
                 (GroupKind::Classic, _) if group.protocol.is_empty() => NONE.to_owned(),
                 (GroupKind::Classic, _) => group.protocol,
                 (_, GroupAssignor::Range) => "range".to_owned(),
@@ -88,7 +87,6 @@ impl Answer for GroupList {
     }
 }
 
-/// One group.
 #[derive(Serialize)]
 pub(super) struct GroupView {
     group: SummaryView,
@@ -119,7 +117,7 @@ struct AssignedView {
     partitions: Vec<i32>,
 }
 
-/// A partition as the group sees it.
+/// A partition's committed offset, lag and owner in a group.
 #[derive(Serialize)]
 pub(super) struct PartitionView {
     topic: String,
@@ -230,7 +228,7 @@ impl Answer for GroupView {
     }
 }
 
-/// How far behind a group is.
+/// A group's total and per-partition lag.
 #[derive(Serialize)]
 pub(super) struct LagView {
     lag: i64,
@@ -302,7 +300,7 @@ fn partitions(partitions: &[PartitionView]) -> String {
     columns(&header, &[1, 2, 3, 4, 5], rows)
 }
 
-/// What becomes of offsets.
+/// The old and new offsets of a reset.
 #[derive(Serialize)]
 pub(super) struct ResetList {
     offsets: Vec<ResetView>,
@@ -338,7 +336,7 @@ impl ResetList {
         self.offsets.is_empty()
     }
 
-    /// How many partitions stay where they are, since something is wrong with them.
+    /// Returns the number of partitions whose reset failed.
     pub(super) fn failed(&self) -> usize {
         self.offsets
             .iter()

@@ -20,7 +20,6 @@ pub(crate) struct Args {
     command: Command,
 }
 
-/// What to do.
 #[derive(Debug, clap::Subcommand)]
 enum Command {
     /// Show Clusters with their brokers, volumes, Topics and warnings
@@ -33,7 +32,7 @@ enum Command {
     Unstick(unstick::Args),
 }
 
-/// Which namespaces.
+/// Namespace selection.
 #[derive(Debug, clap::Args)]
 struct AllArgs {
     /// All namespaces
@@ -41,7 +40,6 @@ struct AllArgs {
     all_namespaces: bool,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let refused = session.endpoint_flag().map(|_| "--endpoint");
     if let Some(flag) = refused.or(session.context_flag().map(|_| "--context")) {
@@ -62,13 +60,13 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         Command::Unstick(args) => {
             crate::interruptible(async { unstick::run(args, &connect.await?, session).await }).await
         }
-        // Ctrl-C is how it ends.
+        // Not wrapped in `interruptible`: Ctrl-C is the normal way to stop it.
         Command::PortForward(args) => port_forward::run(args, connect.await?, session).await,
     }
 }
 
 impl AllArgs {
-    /// The namespace; `None` is all of them.
+    /// Returns the selected namespace, or `None` for all namespaces.
     fn namespace(&self, kubernetes: &Kubernetes, session: &Session) -> Outcome<Option<String>> {
         match (self.all_namespaces, session.namespace_flag()) {
             (true, Some(_)) => Err(Failure::usage("-n and -A cannot be used together")

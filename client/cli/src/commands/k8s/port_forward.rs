@@ -61,13 +61,13 @@ pub(super) async fn run(args: Args, kubernetes: Kubernetes, session: &Session) -
             ));
         }
     }
-    // To be ended like this is what it is for.
+    // A stop signal is the normal exit, not an error.
     stop_signal().await;
     session.talk.note("forwarding ended");
     Ok(())
 }
 
-/// The ports, and the pod that they lead to at first.
+/// Starts the forwards. Also returns the pod they initially connect to.
 async fn open(
     args: Args,
     kubernetes: Kubernetes,
@@ -128,7 +128,7 @@ async fn listen(address: &str, port: u16, to: u16) -> Outcome<TcpListener> {
     TcpListener::bind((address, port)).await.map_err(failed)
 }
 
-/// As people write it.
+/// Formats an address, with `localhost` for 127.0.0.1.
 fn show(address: SocketAddr) -> String {
     match address.ip() == Ipv4Addr::LOCALHOST {
         true => format!("localhost:{}", address.port()),
@@ -136,7 +136,7 @@ fn show(address: SocketAddr) -> String {
     }
 }
 
-/// What a port is for, unless it is the usual one.
+/// Returns a suffix naming the port's protocol, empty for the gRPC port.
 fn purpose(to: u16) -> &'static str {
     match to {
         CLIENT_PORT => "",

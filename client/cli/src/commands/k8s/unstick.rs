@@ -1,4 +1,4 @@
-//! `headwater k8s unstick`: takes our finalizers off what waits for an operator that is gone.
+//! `headwater k8s unstick`: removes Headwater's finalizers from resources whose operator is gone.
 
 use headwater_crds::{CLUSTER_FINALIZER, Cluster, TOPIC_FINALIZER, Topic};
 use jiff::Timestamp;
@@ -16,7 +16,7 @@ use crate::output::line;
 use crate::session::Session;
 use crate::units::{show_age, show_many};
 
-/// Changes of others that one finalizer is tried against.
+/// Maximum attempts to remove one finalizer when the patch conflicts with concurrent updates.
 const ATTEMPTS: usize = 5;
 
 /// Remove finalizers that block deletion after the operator is gone
@@ -47,7 +47,7 @@ struct Stuck {
     name: String,
     /// `None` if it is not being deleted.
     deleted_at: Option<Timestamp>,
-    /// Finalizers of others.
+    /// Finalizers of other controllers.
     others: Vec<String>,
 }
 
@@ -66,11 +66,10 @@ impl Kind {
     }
 }
 
-/// Runs it.
 pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) -> Outcome {
     let namespace = args.all_namespaces.namespace(kubernetes, session)?;
     let mut stuck = Vec::new();
-    // Topics first: their Cluster may wait for nothing else.
+    // Topics first: they may be all that their Cluster is waiting for.
     stuck.extend(find::<Topic>(kubernetes, namespace.as_deref(), Kind::Topic, args.all).await?);
     stuck.extend(find::<Cluster>(kubernetes, namespace.as_deref(), Kind::Cluster, args.all).await?);
     if stuck.is_empty() {
@@ -88,7 +87,7 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     for resource in &stuck {
         line(&resource.describe(now))?;
     }
-    // Who may not read Leases is not warned.
+    // Without permission to read Leases, the warning is skipped.
     let acting = operators(kubernetes).await.unwrap_or_default();
     for operator in acting.iter().filter(|operator| operator.acts) {
         session.talk.note(warning(operator));
@@ -125,20 +124,21 @@ where
 {
     let api = kubernetes.api::<K>(namespace);
     let params = ListParams::default();
-    // Metadata only: what cannot be read as this version's resource must not stay stuck for that.
+    // List metadata only, so that a resource this version cannot deserialize is still released.
     let request = api.list_metadata(&params);
     match kubernetes.ask(&format!("list {kind:?}s"), request).await {
         Ok(list) => {
             let metadata = list.items.iter().map(|object| &object.metadata);
             Ok(select(metadata, kind, all))
         }
-        // Where the resource is not known, nothing of it waits.
+        // The CRD is not installed, so there are no such resources.
         Err(refusal) if refusal.missing => Ok(Vec::new()),
         Err(refusal) => Err(refusal.failure),
     }
 }
 
-/// Those with our finalizer that are being deleted, or `all` with it.
+/// Selects the objects that have our finalizer and are being deleted. With `all`, selects every
+/// object that has it.
 fn select<'a>(
     objects: impl IntoIterator<Item = &'a ObjectMeta>,
     kind: Kind,
@@ -159,7 +159,7 @@ fn select<'a>(
     objects.into_iter().filter(ours).map(stuck).collect()
 }
 
-/// The finalizers of an object but one.
+/// Returns the object's finalizers except `finalizer`.
 fn without(object: &ObjectMeta, finalizer: &str) -> Vec<String> {
     let finalizers = object.finalizers.iter().flatten();
     finalizers
@@ -236,7 +236,7 @@ async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[Stuck]) ->
     })
 }
 
-/// Takes the finalizer off, whatever others change meanwhile.
+/// Removes the finalizer, retrying on conflicts.
 async fn release_one<K>(kubernetes: &Kubernetes, stuck: &Stuck) -> Result<(), Refusal>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
@@ -254,7 +254,8 @@ where
             Err(refusal) if refusal.missing => return Ok(()),
             read => read?,
         };
-        // With the version of what was read: a finalizer that somebody adds meanwhile must stay.
+        // `resourceVersion` makes the patch conditional, so a concurrently added finalizer is not
+        // lost.
         let patch = Patch::Merge(json!({"metadata": {
             "finalizers": without(&object.metadata, stuck.kind.finalizer()),
             "resourceVersion": object.resource_version(),

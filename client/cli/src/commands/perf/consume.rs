@@ -43,7 +43,6 @@ pub(crate) struct Args {
     output: ReportFormat,
 }
 
-/// Runs it.
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (client, target) = session.connect("measure").await?;
     let topic = PerfTopic::open(&args.topic, &client, &target).await?;

@@ -18,7 +18,7 @@ use crate::failure::{Exit, Failure, Outcome};
 use crate::session::Session;
 use crate::units::show_count;
 
-/// Records that are not read back by then, after the last was sent, are lost.
+/// Records not read back within this time after the last send count as lost.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Send and read
@@ -52,7 +52,6 @@ pub(crate) struct Args {
     output: ReportFormat,
 }
 
-/// Runs it.
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (client, target) = session.connect("measure").await?;
     let topic = PerfTopic::open(&args.topic, &client, &target).await?;
@@ -101,7 +100,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     report.print(args.output)
 }
 
-/// What is sent in one run, so that a reader can tell whether it got it.
+/// The values of one run, which lets a reader verify what it receives.
 #[derive(Clone)]
 struct Load {
     run: u16,
@@ -109,7 +108,8 @@ struct Load {
     values: Arc<Values>,
 }
 
-/// Bits of a record's number in its stamp; the run is above, the due time below.
+/// Width of the record index in a stamp. The run id is in the higher bits, the due time in the
+/// lower.
 const INDEX_BITS: u32 = 48;
 
 impl Load {
@@ -120,8 +120,8 @@ impl Load {
         self.values.stamped(index, stamp.to_be_bytes())
     }
 
-    /// Number and due time, if the value is of this run; whether it is as it was sent is for
-    /// [`is_whole`](Load::is_whole) to say.
+    /// Returns the record's index and due time if the value belongs to this run.
+    /// [`is_whole`](Load::is_whole) checks its content.
     fn stamp(&self, value: &[u8]) -> Option<(u64, Instant)> {
         let bytes: [u8; STAMP_BYTES] = value.get(..STAMP_BYTES)?.try_into().ok()?;
         let stamp = u128::from_be_bytes(bytes);
@@ -137,7 +137,7 @@ impl Load {
     }
 }
 
-/// Reads while the load is sent, until every reader has every record of it.
+/// Consumes while the load is sent, until every reader has received every record.
 async fn meet(
     sending: impl Future<Output = Outcome<Measured>>,
     consumers: &mut Vec<Consumer>,
@@ -145,7 +145,7 @@ async fn meet(
 ) -> Outcome<(u64, Histogram<u64>, Duration)> {
     let started = Instant::now();
     let (count, sent) = watch::channel(None);
-    // A task each, for they are independent of each other as consumers in the field are.
+    // One task per reader, so that they are as independent as real consumers.
     let mut readers = JoinSet::new();
     for consumer in consumers.drain(..) {
         readers.spawn(Reader::new(consumer, load.clone()).read(sent.clone()));
@@ -164,11 +164,11 @@ async fn meet(
     Ok((records, latency, started.elapsed()))
 }
 
-/// One consumer, and what it has got of a run.
+/// One consumer and the records it has received in a run.
 struct Reader {
     consumer: Consumer,
     load: Load,
-    /// By a record's number.
+    /// Indexed by record index.
     seen: Vec<bool>,
     latency: Histogram<u64>,
 }
@@ -183,7 +183,7 @@ impl Reader {
         }
     }
 
-    /// Reads until it has all that was sent, however many that turn out to be.
+    /// Reads until all records have arrived. `sent` provides the total once sending ends.
     async fn read(mut self, mut sent: watch::Receiver<Option<u64>>) -> Outcome<Reader> {
         let mut give_up = tokio::time::Instant::now();
         let mut wanted = None;
@@ -212,7 +212,7 @@ impl Reader {
         Ok(self)
     }
 
-    /// Counts a record, once and only if it is as it was sent.
+    /// Records a value's latency. Fails if it is a duplicate or corrupted.
     fn take(&mut self, value: &[u8], now: Instant) -> Outcome {
         let Some((index, due)) = self.load.stamp(value) else {
             return Ok(());
@@ -222,11 +222,11 @@ impl Reader {
             self.seen.resize(place + 1, false);
         }
         if std::mem::replace(&mut self.seen[place], true) {
-            return Err(Failure::new(format!("record {index} came twice")));
+            return Err(Failure::new(format!("record {index} was received twice")));
         }
         if !self.load.is_whole(index, value) {
             return Err(Failure::new(format!(
-                "record {index} is not as it was sent"
+                "record {index} differs from what was sent"
             )));
         }
         note(&mut self.latency, now.saturating_duration_since(due));

@@ -1,4 +1,4 @@
-//! The load: records that are due at stated times, from a thread with a fine clock.
+//! Load generator: sends records on schedule from a thread with a high-resolution clock.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -14,53 +14,52 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use super::failed;
 use crate::failure::{Failure, Outcome};
 
-/// As fast as possible there is no due time, and measuring every record would cost more than
-/// sending it: one in so many is measured.
+/// Latency sampling interval at unlimited rate, where measuring every record would cost more than
+/// sending it.
 const SAMPLE_EVERY: u64 = 16;
 
-/// Values are taken from a pool of this size, so that making them costs nothing.
+/// Number of pregenerated values, so that generating them is not measured.
 const VALUES: usize = 256;
 
-/// What a stamp takes at the beginning of a value.
+/// Size of the stamp at the start of a value.
 pub(super) const STAMP_BYTES: usize = 16;
 
-/// Latencies above are recorded as this, in nanoseconds.
+/// Higher latencies are clamped to this value.
 const LATENCY_NS_MAX: u64 = 600_000_000_000;
 
-/// When to stop.
+/// The condition that ends a run.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Limit {
-    /// After so many records.
+    /// Stop after this many records.
     Count(u64),
-    /// When so much time has passed.
+    /// Stop after this duration.
     Time(Duration),
 }
 
-/// How the load is sent.
+/// Rate and concurrency limits of the load.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pace {
-    /// Records a second, open loop; `None` is as fast as possible.
+    /// Records per second, open loop. `None` sends as fast as possible.
     pub(super) per_second: Option<u64>,
-    /// Records without acknowledgement at most; `None` leaves it to the producer.
+    /// Maximum unacknowledged records. `None` leaves the limit to the producer.
     pub(super) in_flight: Option<usize>,
 }
 
-/// What became of it.
+/// The result of a run.
 pub(super) struct Measured {
-    /// Sent and acknowledged.
+    /// Number of records sent and acknowledged.
     pub(super) records: u64,
     /// From the first due time to the last acknowledgement.
     pub(super) elapsed: Duration,
-    /// Due to acknowledged, in nanoseconds.
+    /// Time from due to acknowledged, in nanoseconds.
     pub(super) latency: Histogram<u64>,
 }
 
-/// An empty histogram of latencies in nanoseconds, three digits precise.
+/// Returns an empty histogram of latencies in nanoseconds, with three significant digits.
 pub(super) fn histogram() -> Histogram<u64> {
     Histogram::new_with_bounds(1, LATENCY_NS_MAX, 3).expect("the bounds are valid")
 }
 
-/// Records a latency.
 pub(super) fn note(latency: &mut Histogram<u64>, took: Duration) {
     let nanos = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX);
     latency.saturating_record(nanos.max(1));
@@ -72,7 +71,7 @@ pub(super) struct Values {
 }
 
 impl Values {
-    /// Of `size` bytes each.
+    /// Generates values of `size` bytes each.
     pub(super) fn new(size: usize) -> Values {
         let mut state: u64 = 0x9e37_79b9_7f4a_7c15;
         let mut byte = || {
@@ -96,7 +95,7 @@ impl Values {
         self.pool[(index % self.pool.len() as u64) as usize].clone()
     }
 
-    /// The same, beginning with `stamp` (whole, even in a value that is smaller).
+    /// Like `plain`, but starting with `stamp`. A value shorter than the stamp grows to fit it.
     pub(super) fn stamped(&self, index: u64, stamp: [u8; STAMP_BYTES]) -> Bytes {
         let plain = self.plain(index);
         let mut value = BytesMut::with_capacity(plain.len().max(STAMP_BYTES));
@@ -112,8 +111,8 @@ struct Flight {
     _permit: Option<OwnedSemaphorePermit>,
 }
 
-/// Sends until the limit and waits for every acknowledgement. `value` makes the value of a record
-/// from its number and the time when it is due.
+/// Sends until the limit and waits for every acknowledgement. `value` builds a record's value from
+/// its index and due time.
 pub(super) async fn send(
     producer: &Producer,
     topic: &str,
@@ -173,7 +172,7 @@ struct Thread {
 }
 
 impl Thread {
-    /// A thread of its own: the runtime's timers are a millisecond coarse.
+    /// Runs on a dedicated thread, because the runtime's timers have only millisecond resolution.
     fn run(
         self,
         handle: &tokio::runtime::Handle,
@@ -213,13 +212,14 @@ impl Thread {
             }
             let record = ProducerRecord::new(self.topic.clone(), value(index, due));
             let mut sending = pin!(self.producer.send(record));
-            // As a rule there is room, and entering the runtime for each record would cost more than sending it.
+            // The buffer usually has space, and entering the runtime for each record would cost
+            // more than sending it.
             let sent = match sending.as_mut().now_or_never() {
                 Some(sent) => sent,
                 None => handle.block_on(sending),
             };
             let delivery = sent.map_err(failed)?;
-            // The rest is not measured; `flush` tells if any of it fails.
+            // Unsampled records are not tracked. `flush` reports their failures.
             if measured
                 && self
                     .flights

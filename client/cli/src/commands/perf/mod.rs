@@ -1,8 +1,8 @@
-//! `headwater perf`: throughput and latency, seen from a client.
+//! `headwater perf`: measures throughput and latency from a client.
 //!
-//! With `--rate` the load is open loop: every record has a time at which it is due, and latency
-//! counts from then on, however late it really left. A broker (or client) that stalls therefore
-//! shows in every record that was due meanwhile, not in one of them.
+//! With `--rate` the load is open loop: each record has a scheduled send time, and latency is
+//! measured from that time, however late the record is actually sent. This avoids coordinated
+//! omission: a stalled broker or client shows in every record scheduled during the stall.
 
 mod consume;
 mod e2e;
@@ -32,7 +32,7 @@ pub(crate) enum Command {
     E2e(e2e::Args),
 }
 
-/// Form of the report.
+/// Report format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum ReportFormat {
     /// For people
@@ -41,7 +41,7 @@ pub(crate) enum ReportFormat {
     Json,
 }
 
-/// What is written to.
+/// Flags that select the topic.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct TopicArgs {
     /// An existing topic [default: a temporary topic]
@@ -55,7 +55,7 @@ pub(crate) struct TopicArgs {
     durability: Option<topic::DurabilityArg>,
 }
 
-/// What is sent.
+/// Flags for records and batching.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct RecordArgs {
     /// Size of a record's value
@@ -80,7 +80,7 @@ pub(crate) struct RecordArgs {
     acks: AcksArg,
 }
 
-/// How long.
+/// Flags for the length of a run.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct SpanArgs {
     /// Duration of the run [default: 10s]
@@ -113,7 +113,6 @@ impl RecordArgs {
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::Produce(args) => produce::run(args, session).await,

@@ -42,7 +42,7 @@ pub(crate) struct Args {
     output: ReportFormat,
 }
 
-/// A rate of at least one.
+/// Parses a rate, which must be at least 1.
 pub(super) fn rate(text: &str) -> Result<u64, String> {
     match parse_count(text)? {
         0 => Err("a rate of 0 would never send anything".to_owned()),
@@ -57,7 +57,6 @@ fn in_flight(text: &str) -> Result<usize, String> {
     }
 }
 
-/// Runs it.
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (client, target) = session.connect("measure").await?;
     let topic = PerfTopic::open(&args.topic, &client, &target).await?;
@@ -99,7 +98,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     report.print(args.output)
 }
 
-/// A report without figures.
+/// Returns a report with the setup filled in and no results.
 pub(super) fn empty(kind: &'static str, topic: &PerfTopic, record: &RecordArgs) -> Report {
     let acks = format!("{:?}", record.acks).to_lowercase();
     let compression = format!("{:?}", record.compression).to_lowercase();

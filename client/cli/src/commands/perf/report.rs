@@ -1,4 +1,4 @@
-//! What a measurement says.
+//! The report of a measurement.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::failure::Outcome;
 use crate::output::{facts, line};
 use crate::units::{show_bytes, show_count, show_duration, show_many};
 
-/// One measurement. Times are in the units that their names say.
+/// The results of one measurement. Field names give the units.
 #[derive(Debug, Serialize)]
 pub(super) struct Report {
     pub(super) kind: &'static str,
@@ -21,10 +21,10 @@ pub(super) struct Report {
     pub(super) rate_target: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) in_flight_max: Option<usize>,
-    /// Readers, each of which got every record.
+    /// Number of readers, each of which received every record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) readers: Option<u16>,
-    /// What was asked for, for people.
+    /// Human-readable description of the settings.
     pub(super) setup: String,
     pub(super) records: u64,
     pub(super) bytes: u64,
@@ -49,7 +49,7 @@ pub(super) struct Latency {
 }
 
 impl Latency {
-    /// Of a histogram in nanoseconds; `None` if it is empty.
+    /// Computes percentiles from a histogram in nanoseconds. Returns `None` if it is empty.
     pub(super) fn of(histogram: &Histogram<u64>) -> Option<Latency> {
         if histogram.is_empty() {
             return None;
@@ -69,7 +69,7 @@ impl Latency {
 }
 
 impl Report {
-    /// Fills in what follows from records, size and time.
+    /// Sets the totals and the rates derived from them.
     pub(super) fn rates(mut self, records: u64, bytes: u64, elapsed: Duration) -> Report {
         let seconds = elapsed.as_secs_f64().max(1e-9);
         self.records = records;
@@ -80,13 +80,12 @@ impl Report {
         self
     }
 
-    /// Whether the load fell behind its rate by more than one in a hundred.
+    /// Whether the achieved rate is more than 1% below the target.
     pub(super) fn fell_behind(&self) -> bool {
         self.rate_target
             .is_some_and(|target| self.records_per_s < target as f64 * 0.99)
     }
 
-    /// Prints it.
     pub(super) fn print(&self, format: ReportFormat) -> Outcome {
         match format {
             ReportFormat::Text => line(&self.text()),

@@ -1,4 +1,4 @@
-//! The topic that is measured: a given one, or one of its own that is deleted afterwards.
+//! The topic under test: an existing one, or a temporary one that is deleted afterwards.
 
 use headwater_client::types::{Durability, TopicConfig};
 use headwater_client::{Client, Error};
@@ -12,7 +12,7 @@ use crate::stop::interrupted;
 /// Independent of `topics.partitions`, so that measurements of different clusters can be compared.
 const PARTITIONS_DEFAULT: u32 = 6;
 
-/// When a batch counts as stored.
+/// The point at which a batch counts as stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum DurabilityArg {
     /// On the disk of every in-sync replica
@@ -21,18 +21,16 @@ pub(crate) enum DurabilityArg {
     Replicated,
 }
 
-/// The topic of a measurement.
 pub(super) struct PerfTopic {
-    /// As the broker is asked for it.
+    /// The name used in requests.
     pub(super) name: String,
-    /// How many it has.
     pub(super) partitions: u32,
-    /// Set if it is to be deleted.
+    /// The topic id, if the topic is temporary and must be deleted.
     own_id: Option<String>,
 }
 
 impl PerfTopic {
-    /// Finds or creates it.
+    /// Looks up the given topic or creates a temporary one.
     pub(super) async fn open(args: &TopicArgs, client: &Client, target: &Target) -> Outcome<Self> {
         let admin = client.admin();
         let durability = args.durability.map(|durability| match durability {
@@ -76,7 +74,7 @@ impl PerfTopic {
         })
     }
 
-    /// Runs `measure`, and deletes the topic whatever comes of it, Ctrl-C included.
+    /// Runs `measure`, then deletes a temporary topic, even after a failure or Ctrl-C.
     pub(super) async fn during<T>(
         self,
         client: &Client,

@@ -1,4 +1,4 @@
-//! Which records a broker may refuse for what is in them.
+//! Predicts which records the broker may reject because of their size or timestamp.
 
 use std::time::Instant;
 
@@ -6,32 +6,34 @@ use headwater_client::types::TopicConfig;
 use headwater_client::{ProducerRecord, RecordMetadata};
 use jiff::Timestamp;
 
-/// Knows what a topic takes. A batch is refused as a whole, and those of other partitions are
-/// stored all the same. So what may be refused is sent alone, between the records before and behind
-/// it: then exactly that one is missing.
+/// A topic's record limits, as seen by the client.
+///
+/// The broker rejects a batch as a whole, while batches for other partitions are still stored. A
+/// record that may be rejected is therefore sent alone, with a flush before and after it, so that
+/// only that record can be missing.
 #[derive(Clone, Debug)]
 pub(crate) struct Caution {
-    /// How far ahead of the broker's clock a timestamp may be.
+    /// Maximum time a timestamp may be ahead of the broker's clock.
     ahead_ms_max: i64,
-    /// Records above this size are only taken if they compress well.
+    /// Larger records are accepted only if they compress well.
     bytes_max: usize,
-    /// The broker's clock when it last stored a record, and when that was heard.
+    /// The broker's clock at its last append, and the local time that acknowledgement arrived.
     clock: Option<(i64, Instant)>,
 }
 
 impl Caution {
-    /// For a topic with these settings.
     pub(crate) fn new(config: &TopicConfig) -> Caution {
         let bytes_max = config.message_bytes_max.map(usize::try_from);
         Caution {
             ahead_ms_max: config.timestamp_ahead_ms_max.unwrap_or(i64::MAX),
-            // What surrounds a record in its batch takes much less than the other half.
+            // Half the limit leaves ample margin for the batch overhead.
             bytes_max: bytes_max.and_then(Result::ok).unwrap_or(usize::MAX) / 2,
             clock: None,
         }
     }
 
-    /// Whether the broker may refuse the record. Nothing is known of its clock before the first.
+    /// Whether the broker may reject the record. Always true until an acknowledgement reveals the
+    /// broker's clock.
     pub(super) fn may_be_refused(&self, record: &ProducerRecord) -> bool {
         let bytes = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
         let headers = record.headers.iter();
@@ -50,7 +52,7 @@ impl Caution {
                 > i128::from(self.ahead_ms_max) + heard.elapsed().as_millis() as i128
     }
 
-    /// The broker has stored a record.
+    /// Updates the estimate of the broker's clock from an acknowledgement.
     pub(super) fn heard(&mut self, stored: &RecordMetadata) {
         self.clock = Some((stored.append_time_ms, Instant::now()));
     }

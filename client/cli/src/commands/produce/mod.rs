@@ -44,7 +44,7 @@ A JSON string is stored as its text, null as a null value, and anything else as 
 
 After a failure the output says how many records from the start are stored; --skip leaves them out.";
 
-/// Form of the input.
+/// Input format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum InputFormat {
     /// A record a line: its value, or key and value with --key-separator
@@ -57,7 +57,7 @@ enum InputFormat {
     Raw,
 }
 
-/// When a batch is acknowledged.
+/// The point at which a batch is acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum AcksArg {
     /// When every in-sync replica has stored it
@@ -78,7 +78,7 @@ impl From<AcksArg> for Acks {
     }
 }
 
-/// How batches are compressed.
+/// Compression codec of the batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum CompressionArg {
     /// No compression
@@ -195,7 +195,7 @@ impl Args {
             return Err(Failure::usage("--key-separator is empty")
                 .fix("give the text between key and value, such as --key-separator :"));
         }
-        // UTF-8 asks for no conversion, and raw input gets none.
+        // Raw input is never converted. UTF-8 is accepted because it implies no conversion.
         if format == InputFormat::Raw && self.encoding.is_some_and(|it| it != encoding_rs::UTF_8) {
             return Err(Failure::usage("raw input has no encoding")
                 .why("it is stored byte for byte")
@@ -220,7 +220,7 @@ impl Args {
         })
     }
 
-    /// JSON has no keys between separators.
+    /// Infers the format from the file extension. `--key-separator` implies text.
     fn format_by_name(&self) -> InputFormat {
         let extension = self.file.as_ref().and_then(|path| path.extension());
         let extension = extension.map(|extension| extension.to_ascii_lowercase());
@@ -233,7 +233,6 @@ impl Args {
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let reading = args.reading()?;
     if args.rate == Some(0) {
@@ -248,7 +247,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let topic = target.topic(&args.topic);
     let doing = format!("send records to {topic}");
     let failed = |error| Failure::from_client(&doing, &error);
-    // Told before anything is read.
+    // Look up the topic first, so that a missing one is reported before any input is read.
     let found = client.admin().get_topic(&topic).await.map_err(failed)?;
     let config = ProducerConfig::new()
         .acks(args.acks.into())
@@ -286,7 +285,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     };
     let sent = tokio::select! {
         sent = sender.settle() => sent,
-        // Who does not want to wait for the outcome does not hear of it.
+        // A second interrupt exits without waiting for the outstanding acknowledgements.
         stopped = interrupted() => return Err(stopped),
     };
     bar.finish_and_clear();
@@ -300,7 +299,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         sent,
     };
     match pumped {
-        // What could not be stored stands before what could not be read.
+        // A produce failure takes precedence over an input error.
         _ if report.sent.failure.is_some() => Err(report.failure()),
         Err(failure) => Err(report.explain(failure)),
         Ok(()) => {

@@ -1,22 +1,21 @@
-//! What became of the input, for people: how much of it is stored, and how to go on.
+//! Describes the result of a produce run: how much of the input is stored, and how to resume.
 
 use super::send::Sent;
 use crate::failure::{Exit, Failure};
 use crate::units::{show_bytes, show_count, show_duration, show_many};
 
-/// What became of the input.
 pub(super) struct Report<'a> {
-    /// As the broker was asked for it.
+    /// The name used in requests.
     pub(super) topic: &'a str,
-    /// "stored" or "sent", as the acks tell.
+    /// "stored" or "sent", depending on `--acks`.
     pub(super) done: &'static str,
-    /// Records that were left out at the start.
+    /// Number of records skipped with `--skip`.
     pub(super) skipped: u64,
     pub(super) sent: Sent,
 }
 
 impl Report<'_> {
-    /// All went well.
+    /// The summary of a successful run.
     pub(super) fn summary(&self) -> String {
         let Sent { stored, bytes, .. } = self.sent;
         let (records, bytes) = (show_many(stored, "record"), show_bytes(bytes));
@@ -26,15 +25,15 @@ impl Report<'_> {
         format!("{records} ({bytes}) {done} in {topic} in {elapsed}, {rate}/s")
     }
 
-    /// Why a record could not be stored, and what became of the others.
+    /// Describes the first produce failure and the state of the other records.
     pub(super) fn failure(&self) -> Failure {
-        let (line, error) = self.sent.failure.as_ref().expect("the caller has looked");
+        let (line, error) = self.sent.failure.as_ref().expect("the caller has checked for a failure");
         let failure = Failure::from_client(&format!("send records to {}", self.topic), error);
         let why = format!("line {line}: {error}");
         self.explain(failure.why(why))
     }
 
-    /// The same failure, with what is stored in spite of it and how to go on.
+    /// Extends a failure with what was stored before it and how to resume.
     pub(super) fn explain(&self, failure: Failure) -> Failure {
         let sent = &self.sent;
         if sent.stored + sent.unknown == 0 {
@@ -52,12 +51,12 @@ impl Report<'_> {
         }
     }
 
-    /// The records from the start without a gap, also of earlier runs.
+    /// Length of the contiguous stored prefix of the input, including skipped records.
     fn without_gap(&self) -> u64 {
         self.skipped + self.sent.from_start
     }
 
-    /// Lines, if each of them was a record.
+    /// Formats a count as lines if each line was one record, otherwise as records.
     fn count(&self, count: u64) -> String {
         let by_line = self.sent.from_start_line == self.without_gap();
         show_many(count, if by_line { "line" } else { "record" })
@@ -91,7 +90,7 @@ impl Report<'_> {
         text
     }
 
-    /// How the rest of the input is sent; `None` if nothing is stored.
+    /// Explains how to send the rest of the input. Returns `None` if nothing is stored.
     pub(super) fn way_on(&self) -> Option<String> {
         let (sent, topic) = (&self.sent, self.topic);
         let go_on = match self.without_gap() {
@@ -116,7 +115,7 @@ impl Report<'_> {
 mod tests {
     use super::*;
 
-    /// Says what is stored, and how to go on, of a failure behind `from_start` records.
+    /// Explains a failure that occurred after `from_start` records.
     fn explain(skipped: u64, from_start: u64, behind: u64, unknown: u64) -> Failure {
         let sent = Sent {
             stored: from_start + behind,

@@ -1,4 +1,4 @@
-//! Sends records at a rate, and counts what became of each.
+//! Sends records at a limited rate and tracks their outcomes.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -17,18 +17,17 @@ use crate::records::parsed::ParsedRecord;
 use crate::records::source::Handover;
 use crate::talk::Talk;
 
-/// Deliveries that are remembered at most; the producer's own buffer bounds their bytes.
+/// Maximum pending deliveries. The producer's buffer bounds their bytes.
 const DELIVERIES_MAX: usize = 1 << 17;
 
-/// What a record has that does not say otherwise.
+/// Default values for the fields of each record.
 pub(crate) struct Defaults {
-    /// The topic.
     pub(crate) topic: Arc<str>,
-    /// `None` is by key.
+    /// `None` partitions by key.
     pub(crate) partition: Option<u32>,
-    /// For records without one.
+    /// Used for records without a key.
     pub(crate) key: Option<Bytes>,
-    /// Come before the record's own.
+    /// Prepended to the record's own headers.
     pub(crate) headers: Vec<Header>,
 }
 
@@ -47,45 +46,45 @@ impl Defaults {
     }
 }
 
-/// Sends and counts. Its producer has to stop after a failure.
+/// Sends records and counts their outcomes. The producer must have `stop_on_failure` set.
 pub(crate) struct Sender {
     producer: Producer,
     defaults: Defaults,
-    /// `None` if nothing can be refused, or nobody would hear of it.
+    /// `None` if no record can be rejected, or if rejections are not reported (`--acks none`).
     caution: Option<Caution>,
     per_second: Option<u64>,
     bar: ProgressBar,
     talk: Talk,
     started: Instant,
     handed_over: u64,
-    /// By line, in the order of the input.
+    /// Pending deliveries with their line numbers, in input order.
     deliveries: VecDeque<(u64, Delivery)>,
     sent: Sent,
 }
 
-/// What became of the records.
+/// The outcomes of the records sent.
 #[derive(Debug, Default)]
 pub(crate) struct Sent {
-    /// Stored, as far as the chosen acks tell.
+    /// Number of records stored, to the extent that the chosen acks guarantee.
     pub(crate) stored: u64,
-    /// Of those, the ones before the first that is missing.
+    /// Number of stored records before the first missing one.
     pub(crate) from_start: u64,
-    /// The line in which the last of them begins.
+    /// The line on which the last contiguous record starts.
     pub(crate) from_start_line: u64,
-    /// Perhaps stored, perhaps not.
+    /// Number of records whose outcome is unknown.
     pub(crate) unknown: u64,
-    /// Of the input.
+    /// Input bytes consumed.
     pub(crate) bytes: u64,
     /// Stored records by partition.
     pub(crate) partitions: BTreeMap<u32, u64>,
-    /// The first failure that is not the consequence of another, and the record's line.
+    /// The first failure that was not caused by another, with the record's line number.
     pub(crate) failure: Option<(u64, Error)>,
-    /// From the start to the last outcome.
+    /// Time from the start to the last outcome.
     pub(crate) elapsed: Duration,
 }
 
 impl Sender {
-    /// `bar` counts bytes if it has a length, else records.
+    /// `bar` counts bytes if it has a length, otherwise records.
     pub(crate) fn new(
         producer: Producer,
         defaults: Defaults,
@@ -108,8 +107,8 @@ impl Sender {
         }
     }
 
-    /// Sends until the records end, one cannot be read, or one cannot be stored. May be dropped
-    /// in the middle; [`Sender::settle`] then counts what was handed over.
+    /// Sends until the input ends, a record cannot be read, or one cannot be stored. If the future
+    /// is dropped, [`Sender::settle`] still counts the records already submitted.
     pub(crate) async fn pump(
         &mut self,
         handovers: &mut mpsc::Receiver<Outcome<Handover>>,
@@ -127,7 +126,7 @@ impl Sender {
                 return Ok(());
             };
             let handover = handover?;
-            // At once, for the input may go on for ever.
+            // Print notes immediately, because the input may never end.
             for note in handover.notes {
                 self.bar.suspend(|| self.talk.note(note));
             }
@@ -148,8 +147,8 @@ impl Sender {
         Ok(())
     }
 
-    /// Waits for what is on its way, and says what became of everything. Each record has an outcome
-    /// within the producer's delivery timeout.
+    /// Waits for in-flight records and returns the totals. Each record completes within the
+    /// producer's delivery timeout.
     pub(crate) async fn settle(mut self) -> Sent {
         self.flush().await;
         self.sent.elapsed = self.started.elapsed();
@@ -175,7 +174,7 @@ impl Sender {
         match self.producer.send(record).await {
             Ok(delivery) => self.deliveries.push_back((line, delivery)),
             Err(error) => {
-                // Those before it are counted first.
+                // Count the earlier records first.
                 self.flush().await;
                 self.sent.count(line, Err(error));
             }
@@ -190,14 +189,14 @@ impl Sender {
         self.count_answered();
     }
 
-    /// Waits until all that was sent has an outcome.
+    /// Waits until every submitted record has an outcome.
     async fn flush(&mut self) {
-        // Each delivery says the same about its record.
+        // Each delivery reports the same error for its own record.
         let _ = self.producer.flush().await;
         self.count_answered();
     }
 
-    /// Counts the outcomes that are known, in the order of the input.
+    /// Counts the completed deliveries, in input order.
     fn count_answered(&mut self) {
         while !self.deliveries.is_empty()
             && let Some(outcome) = first_outcome(&mut self.deliveries).now_or_never()
@@ -215,7 +214,7 @@ impl Sender {
     }
 }
 
-/// What becomes of the first of at least one.
+/// Waits for the oldest delivery. `deliveries` must not be empty.
 async fn first_outcome(
     deliveries: &mut VecDeque<(u64, Delivery)>,
 ) -> Result<RecordMetadata, Error> {
@@ -224,7 +223,7 @@ async fn first_outcome(
 }
 
 impl Sent {
-    /// Stored records a second.
+    /// Stored records per second.
     pub(crate) fn per_second(&self) -> u64 {
         (self.stored as f64 / self.elapsed.as_secs_f64().max(1e-6)) as u64
     }

@@ -1,4 +1,4 @@
-//! The broker inside the command.
+//! The in-process broker of the quickstart.
 
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
@@ -12,13 +12,13 @@ use crate::commands::local::{self, LocalArgs, advertised};
 use crate::failure::{Failure, Outcome};
 use crate::talk::Talk;
 
-/// A broker that ends with this process.
+/// A broker that stops with this process.
 pub(super) struct LocalBroker {
     running: Running,
 }
 
 impl LocalBroker {
-    /// Opens or makes the data directory and listens.
+    /// Opens or creates the data directory and starts listening.
     pub(super) async fn start(args: &LocalArgs, talk: Talk) -> Outcome<LocalBroker> {
         let dir = &args.data_dir;
         let Some(dir_text) = dir.to_str() else {
@@ -56,11 +56,12 @@ impl LocalBroker {
             ("listen.client", &listen.to_string()),
             ("listen.kafka", &kafka.to_string()),
             ("listen.http", &http.to_string()),
-            // As the programs of people who try Kafka clients expect it.
+            // Programs written for Kafka usually expect this.
             ("topics.auto_create", "true"),
-            // Sealed segments go to a folder beside the logs, so that the quickstart shows how a tier works.
+            // Sealed segments go to a directory next to the logs, so that the quickstart
+            // demonstrates tiering.
             ("tier.url", "fs:"),
-            // Who tries things out begins with one consumer.
+            // A first experiment usually has a single consumer, so do not wait for more.
             ("groups.first_rebalance_delay", "0s"),
         ]);
         let settings = settings.map_err(|error| {
@@ -80,7 +81,7 @@ impl LocalBroker {
         }
     }
 
-    /// Where clients connect.
+    /// The address for gRPC clients.
     pub(super) fn endpoint(&self) -> String {
         advertised(self.running.client_address())
     }
@@ -95,7 +96,7 @@ impl LocalBroker {
         advertised(self.running.http_address())
     }
 
-    /// Returns if the data directory fails.
+    /// Completes when the data directory fails.
     pub(super) async fn failed(&self) -> Failure {
         let mut failure = self.running.failure();
         let reason = match failure.wait_for(Option::is_some).await {

@@ -1,4 +1,4 @@
-//! The sample, and the check that what comes back is what went in.
+//! The sample data, and verification of the records read back.
 
 use std::collections::HashMap;
 use std::ops::ControlFlow;
@@ -13,7 +13,7 @@ use crate::records::render::{RecordFormat, Renderer};
 use crate::talk::Paint;
 use crate::units::show_count;
 
-/// 842 flights that left New York on 2013-01-01, one a line.
+/// 842 flights that left New York on 2013-01-01, one per line.
 pub(super) const SAMPLE: &str =
     include_str!("../../../../../examples/data/flights-2013-01-01.ndjson");
 
@@ -23,7 +23,7 @@ pub(super) const NOON_MS: i64 = 1_357_059_600_000;
 /// An aircraft that flew four times that day.
 const KEY: &str = "N730MQ";
 
-/// Line to its place in the sample.
+/// Maps each line of the sample to its index.
 static PLACES: LazyLock<HashMap<&str, usize>> = LazyLock::new(|| {
     SAMPLE
         .lines()
@@ -32,7 +32,7 @@ static PLACES: LazyLock<HashMap<&str, usize>> = LazyLock::new(|| {
         .collect()
 });
 
-/// What the value of a record says.
+/// The fields of a flight that are displayed.
 #[derive(Deserialize)]
 struct Flight<'a> {
     carrier: &'a str,
@@ -42,7 +42,7 @@ struct Flight<'a> {
     sched_dep: &'a str,
 }
 
-/// One line for people; records that are no flights as they are.
+/// Formats a record as one line. A value that is not a flight is printed as is.
 pub(super) fn show(record: &ConsumerRecord) -> String {
     let value = record.value.as_deref().unwrap_or_default();
     let key = String::from_utf8_lossy(record.key.as_deref().unwrap_or(b"-"));
@@ -63,17 +63,17 @@ pub(super) fn show(record: &ConsumerRecord) -> String {
     format!("{place:>6}  {key:<7} {what}")
 }
 
-/// Everything that was read, compared with the sample as it comes.
+/// Compares records with the sample as they are read.
 pub(super) struct ReadBack {
     renderer: Renderer,
     line: Vec<u8>,
-    /// Which lines of the sample came back.
+    /// For each line of the sample, whether it was read back.
     seen: Vec<bool>,
-    /// Records that are not of the sample.
+    /// Number of records that are not in the sample.
     others: u64,
-    /// Place in the sample of each key's latest record.
+    /// Sample index of each key's latest record.
     latest: HashMap<Vec<u8>, usize>,
-    /// Whether every key's records came in the order of the sample.
+    /// Whether each key's records arrived in sample order.
     ordered: bool,
     of_key: Vec<ConsumerRecord>,
 }
@@ -119,23 +119,23 @@ impl Sink for ReadBack {
     }
 }
 
-/// What reading everything showed.
+/// The result of reading the whole topic.
 pub(super) struct Verdict {
     pub(super) summary: String,
-    /// What a user should know, if anything.
+    /// A warning for the user, if any.
     pub(super) note: Option<String>,
-    /// One key's records.
+    /// The records of the example key.
     pub(super) key: Option<KeyStory>,
 }
 
-/// One key's records in their order.
+/// One key's records, in order.
 pub(super) struct KeyStory {
     pub(super) summary: String,
     pub(super) records: Vec<ConsumerRecord>,
 }
 
 impl ReadBack {
-    /// Fails if a key's records changed their order.
+    /// Returns the result. Fails if a key's records arrived out of order.
     pub(super) fn verdict(self) -> Outcome<Verdict> {
         if !self.ordered {
             return Err(Failure::new("the flights came back in another order")

@@ -9,19 +9,19 @@ use super::{Page, TOPIC, failed};
 use crate::failure::{Failure, Outcome};
 use crate::units::{show_count, show_many};
 
-/// The group, which stays to be looked at.
+/// The group name. The group is kept so that the user can inspect it.
 const GROUP: &str = "boards";
 
-/// What was read of the topic.
+/// Tracks the records that the group has read.
 struct Progress {
-    /// Where partitions end that are not read yet.
+    /// End offsets of the partitions that are not fully read yet.
     ends: BTreeMap<u32, u64>,
     seen: BTreeSet<(u32, u64)>,
     twice: u64,
 }
 
 impl Progress {
-    /// Counts a batch; how many records it has.
+    /// Records a batch and returns its record count.
     fn take(&mut self, batch: &ConsumerBatch) -> u64 {
         for record in &batch.records {
             self.twice += u64::from(!self.seen.insert((record.partition, record.offset)));
@@ -57,7 +57,7 @@ pub(super) async fn share(page: &Page<'_>, client: &Client) -> Outcome {
         seen: BTreeSet::new(),
         twice: 0,
     };
-    // Each tour reads everything once more.
+    // Rewind the group, so that each tour reads everything again.
     let begin = ResetTo::Position(Position::Earliest);
     let topic = [(TOPIC.to_owned(), Vec::new())];
     admin

@@ -1,4 +1,5 @@
-//! `headwater quickstart`: a broker in this process, a topic, 842 real flights in and out again.
+//! `headwater quickstart`: starts an in-process broker, then produces and consumes 842 real
+//! flights.
 
 mod broker;
 mod flights;
@@ -24,13 +25,11 @@ use crate::session::Session;
 use crate::stop::stop_signal;
 use crate::units::{show_count, show_duration, show_many};
 
-/// The topic.
 const TOPIC: &str = "flights";
 
-/// Partitions of the topic.
 const PARTITIONS: u32 = 6;
 
-/// Commands to try next, and what they do.
+/// Suggested next commands and their descriptions.
 const NEXT: [(&str, &str); 5] = [
     (
         "consume flights --from @2013-01-01T12:00-05:00 -o json",
@@ -58,7 +57,6 @@ pub(crate) struct Args {
     once: bool,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let started = Instant::now();
     let stop = stop_signal();
@@ -105,14 +103,14 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     )
 }
 
-/// What the user sees.
+/// Prints the steps of the tour.
 struct Page<'a> {
     session: &'a Session,
     endpoint: String,
 }
 
 impl Page<'_> {
-    /// A step that was done, and how long it took.
+    /// Prints a completed step and its duration.
     fn step(&self, name: &str, since: Instant, what: &str) -> Outcome {
         let took = show_duration(since.elapsed());
         self.title(
@@ -121,14 +119,14 @@ impl Page<'_> {
         )
     }
 
-    /// Something that a step showed.
+    /// Prints a step without a duration.
     fn title(&self, name: &str, what: &str) -> Outcome {
         let paint = self.session.talk.out;
         let name = paint.bold(format_args!("{name:10}"));
         line(&format!("{} {name} {what}", paint.green("✓")))
     }
 
-    /// More about the last step.
+    /// Prints a detail line below the last step.
     fn more(&self, text: &str) -> Outcome {
         line(&format!("             {text}"))
     }
@@ -178,7 +176,7 @@ async fn tour(page: &Page<'_>) -> Outcome {
     group::share(page, &client).await
 }
 
-/// Makes sure of the topic; says how many records it holds.
+/// Creates the topic if it is missing. Returns the number of records it holds.
 async fn topic(page: &Page<'_>, admin: &Admin) -> Outcome<u64> {
     let since = Instant::now();
     match admin
@@ -217,8 +215,8 @@ async fn topic(page: &Page<'_>, admin: &Admin) -> Outcome<u64> {
     }
 }
 
-/// A broker that cannot store records, such as for want of room, is tried for as long as a request
-/// may take. It knows why at once.
+/// Fails early on a critical finding, such as a full disk. Producing would retry until the timeout
+/// instead.
 async fn check_health(admin: &Admin) -> Outcome {
     let health = admin.health().await;
     judge(health.map_err(failed("inspect the new broker"))?.findings)
@@ -334,8 +332,8 @@ fn plan(from: From) -> ReadPlan {
     }
 }
 
-/// Counts the records of a time and later. Reading by time starts each partition at the first of
-/// them; behind it, older ones may stand among them.
+/// Counts the records at or after a timestamp. A read by time starts each partition at its first
+/// such record, but older ones may follow it.
 struct Later {
     from_ms: i64,
     count: u64,
@@ -362,7 +360,7 @@ impl Sink for Later {
     }
 }
 
-/// Keeps what was read, which is little.
+/// Collects the records read. Only for small reads.
 #[derive(Default)]
 struct Kept {
     records: Vec<ConsumerRecord>,
@@ -383,7 +381,7 @@ fn failed(doing: &str) -> impl Fn(Error) -> Failure {
     move |error| Failure::from_client(doing, &error)
 }
 
-/// A graceful stop that takes longer is not waited for.
+/// Timeout of a graceful shutdown.
 const STOP_MAX: Duration = Duration::from_secs(15);
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! `headwater restore`: a new broker from a bucket alone.
+//! `headwater restore`: builds a new broker's data directory from a bucket.
 
 mod view;
 
@@ -61,7 +61,6 @@ pub(crate) struct Args {
     output: OutputArgs,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     if args.adopt && !args.confirm.dry_run {
         let question = format!(
@@ -116,7 +115,7 @@ fn judge(view: &ReportView) -> Outcome {
     ))
 }
 
-/// How far it is, on a terminal; elsewhere only that it waits.
+/// Shows progress on a terminal. Otherwise it only reports the wait for the fence.
 #[derive(Clone)]
 struct Bar {
     bar: ProgressBar,
@@ -128,7 +127,7 @@ impl Bar {
     fn new(talk: Talk) -> Bar {
         let bar = talk.progress(None);
         let style = ProgressStyle::with_template("  {msg} · {elapsed}");
-        bar.set_style(style.expect("the template is ours"));
+        bar.set_style(style.expect("the template is valid"));
         Bar {
             bar,
             talk,
@@ -179,7 +178,7 @@ fn text(progress: Progress) -> String {
     }
 }
 
-/// To whole seconds.
+/// Rounds up to whole seconds.
 fn round(time: Duration) -> Duration {
     Duration::from_secs((time.as_millis() as u64).div_ceil(1_000))
 }

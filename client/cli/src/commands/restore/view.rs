@@ -1,4 +1,4 @@
-//! The report of a restore for people.
+//! Text output of a restore report.
 
 use headwater_broker::restore::{PartitionReport, RestoreReport, TopicReport};
 use serde::Serialize;
@@ -6,7 +6,6 @@ use serde::Serialize;
 use crate::output::{Answer, columns, facts};
 use crate::units::{show_bytes, show_count, show_many};
 
-/// What was restored.
 #[derive(Serialize)]
 #[serde(transparent)]
 pub(super) struct ReportView(pub(super) RestoreReport);

@@ -48,7 +48,6 @@ Examples:
 
 Nothing is changed. Without --quick every object is read whole, which object stores may charge for.";
 
-/// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::Status { topics, output } => {
@@ -73,7 +72,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     }
 }
 
-/// Topics as the API takes them, where an empty list is all; `None` if there is none to ask for.
+/// Resolves the topics to query, where an empty list means all. Returns `None` if the selected
+/// namespace has no topics.
 async fn named(
     admin: &Admin,
     target: &Target,

@@ -1,4 +1,5 @@
-//! `headwater tier release`: an old cluster may delete again what a restored one names.
+//! `headwater tier release`: releases a restored cluster's hold, so that the old cluster may delete
+//! its objects again.
 
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -17,7 +18,7 @@ one deletes none. Once the restored cluster is not needed any more, release them
 the old cluster resumes deleting objects of expired records and deleted topics. The
 restored cluster loses the records in those objects.";
 
-/// Which hold.
+/// Identifies the hold to release.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The old cluster's tier.url
@@ -37,7 +38,6 @@ pub(crate) struct Args {
     yes: bool,
 }
 
-/// Runs it.
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let options = ReleaseOptions {
         cluster: uuid(&args.cluster)?,

@@ -1,4 +1,4 @@
-//! How far partitions are in the tier; field names are the API's.
+//! Output view of `headwater tier status`. Field names match the API.
 
 use std::time::Duration;
 
@@ -80,7 +80,7 @@ impl From<GetTierStatusResponse> for StatusView {
 }
 
 impl StatusView {
-    /// Totals that leave out a broker or a partition would be too low.
+    /// Marks the totals as unknown. Totals that omit a broker or a partition would be too low.
     pub(super) fn forget_totals(&mut self) {
         if let Some(tier) = &mut self.tier {
             tier.upload_backlog_bytes = None;
@@ -131,7 +131,7 @@ impl From<PartitionTierStatus> for PartitionView {
     }
 }
 
-/// What cannot be below zero, for people.
+/// Clamps a negative value to zero.
 fn natural(value: i64) -> u64 {
     u64::try_from(value).unwrap_or(0)
 }

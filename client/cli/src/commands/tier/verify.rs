@@ -1,4 +1,4 @@
-//! `headwater tier verify`: is what should be in the tier there?
+//! `headwater tier verify`: checks that the tier holds the objects that the manifests list.
 
 use std::pin::pin;
 
@@ -17,8 +17,7 @@ use crate::session::Session;
 use crate::talk::Talk;
 use crate::units::{show_bytes, show_count, show_many};
 
-/// Problems that are shown. A bucket that was emptied has as many as there were objects, and they
-/// all say the same.
+/// Maximum problems shown. An emptied bucket yields one identical problem per object.
 const PROBLEMS_MAX: usize = 1000;
 
 /// Verify the objects in the tier; exit code 1 if any is missing, damaged or unchecked
@@ -34,7 +33,6 @@ pub(crate) struct Args {
     output: OutputArgs,
 }
 
-/// Runs it.
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let doing = "check the tier";
     let (admin, target, coverage) = session.reporter(doing).await?;
@@ -49,7 +47,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     if let Some(summary) = found.summary.as_mut().filter(|_| coverage.single_broker) {
         summary.partitions_unchecked = None;
     }
-    // What was found before a failure is found.
+    // Print the problems found before a failure too.
     if outcome.is_ok() || found.count > 0 {
         coverage.print(session, args.output.output, &found)?;
     }
@@ -57,7 +55,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     found.judge()
 }
 
-/// Takes events until the summary.
+/// Consumes events until the summary arrives.
 async fn gather(
     events: impl Stream<Item = Result<TierEvent, Error>>,
     found: &mut Verification,
@@ -85,7 +83,7 @@ async fn gather(
     }
 }
 
-/// A progress bar that is there once it is known how much there is to do.
+/// A progress bar that appears once the total size is known.
 struct Bar {
     talk: Talk,
     bar: Option<ProgressBar>,
@@ -117,17 +115,17 @@ impl Drop for Bar {
     }
 }
 
-/// What a check found.
+/// The result of a verification.
 #[derive(Default, Serialize)]
 struct Verification {
     problems: Vec<ProblemView>,
-    /// Absent: the check did not come to its end.
+    /// `None` if the verification did not finish.
     #[serde(skip_serializing_if = "Option::is_none")]
     summary: Option<SummaryView>,
-    /// Of problems, those that are not shown included.
+    /// Number of problems, including those not shown.
     #[serde(skip)]
     count: usize,
-    /// Those whose offsets are on no disk.
+    /// Number of problems whose records are on no broker's disk.
     #[serde(skip)]
     lost: usize,
 }
@@ -200,7 +198,7 @@ impl Verification {
         }
     }
 
-    /// Whether the tier is as it should be.
+    /// Fails if there are problems or unchecked partitions.
     fn judge(&self) -> Outcome {
         let said = self.summary.as_ref().map_or(0, |summary| summary.problems);
         let count = usize::try_from(said).unwrap_or(0).max(self.count);

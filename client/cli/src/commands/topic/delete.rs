@@ -1,4 +1,4 @@
-//! `headwater topic delete` and `delete-records`: what cannot be undone.
+//! `headwater topic delete` and `delete-records`: irreversible operations.
 
 use serde::Serialize;
 
@@ -36,7 +36,7 @@ pub(crate) struct RecordArgs {
     output: OutputArgs,
 }
 
-/// Where the log shall start; `None` is the high watermark.
+/// The new log start offset. `None` means the high watermark.
 #[derive(Clone, Copy, Debug)]
 struct Before(Option<u64>);
 
@@ -52,7 +52,7 @@ fn before(text: &str) -> Result<Before, String> {
     }
 }
 
-/// Deletes topics, all that can be.
+/// Deletes the topics, continuing after a failure.
 pub(super) async fn topics(args: TopicArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("delete topics").await?;
     let (mut found, mut described) = (Vec::new(), Vec::new());
@@ -74,7 +74,7 @@ pub(super) async fn topics(args: TopicArgs, session: &Session) -> Outcome {
     session.talk.confirm(&question, args.yes)?;
     let mut failures = Vec::new();
     for topic in &found {
-        // By id: never one that took the name since the question.
+        // Delete by id, so that a topic recreated under the same name since the prompt is safe.
         match admin.delete_topic(&topic.name, Some(&topic.topic_id)).await {
             Ok(()) => session.talk.note(format!("{} deleted", topic.name)),
             Err(error) => failures.push(super::failed("delete", &topic.name, &error)),
@@ -88,7 +88,7 @@ pub(super) async fn topics(args: TopicArgs, session: &Session) -> Outcome {
     }
 }
 
-/// Moves log starts forward.
+/// Advances the partitions' log start offsets.
 pub(super) async fn records(args: RecordArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("delete records").await?;
     let name = target.topic(&args.topic);

@@ -88,7 +88,6 @@ pub(crate) enum Command {
     DeleteRecords(delete::RecordArgs),
 }
 
-/// Runs it.
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::Create {
@@ -220,7 +219,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     }
 }
 
-/// After a change the table would only repeat the note.
+/// Prints the topic after a change, except as a table, which would only repeat the note.
 fn answer(output: OutputArgs, topic: &Topic) -> Outcome {
     match output.output {
         crate::output::Format::Table => Ok(()),

@@ -1,4 +1,4 @@
-//! Settings of a topic on the command line: a flag for each row of their table.
+//! Topic settings on the command line: one flag per row of `TOPIC_SETTINGS`.
 
 use clap::builder::ValueParser;
 use clap::error::ErrorKind;
@@ -11,7 +11,7 @@ use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 pub(crate) struct SettingArgs {
     /// The values that were given.
     pub(crate) config: TopicConfig,
-    /// The API's paths of what was given, values and defaults alike.
+    /// The API field paths of all given settings, including those reset to `default`.
     pub(crate) paths: Vec<&'static str>,
 }
 
@@ -26,7 +26,7 @@ impl clap::Args for SettingArgs {
 }
 
 fn flag(setting: &'static Setting) -> Arg {
-    // The number behind a value; none for the default.
+    // Parses a value into its numeric form, or `None` for `default`.
     let read = |text: &str| match text {
         "default" => Ok(None),
         _ => {
@@ -47,7 +47,7 @@ fn flag(setting: &'static Setting) -> Arg {
             Form::Switch => "BOOL",
             Form::Choice(_) => "WORD",
         })
-        // -1 is no bound.
+        // -1 means unlimited.
         .allow_negative_numbers(true)
         .value_parser(ValueParser::new(read))
 }

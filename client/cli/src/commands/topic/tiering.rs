@@ -1,4 +1,4 @@
-//! What a change of tiering or of a retention will do, said before it is done.
+//! Previews the effect of a tiering or retention change before it is applied.
 
 use std::time::Duration;
 
@@ -15,8 +15,11 @@ const UNITS: Units = Units {
     size: show_bytes,
 };
 
-/// Says what changing `wanted` at `paths` will do, and asks where it is not harmless, unless `yes`.
-/// From then on the change is conditional: what was said is what is done.
+/// Prints the effect of updating `paths` to `wanted`, and prompts if it is risky, unless `yes` is
+/// set.
+///
+/// Also sets `wanted.revision`, so that the update fails if the topic has changed since the
+/// preview.
 pub(super) async fn announce(
     admin: &Admin,
     session: &Session,
@@ -37,7 +40,7 @@ pub(super) async fn announce(
     let Some(effect) = effect(&is, &shall) else {
         return Ok(());
     };
-    // A broker that cannot say counts as one with a tier: better said in vain.
+    // If the status is unavailable, assume a tier: a needless warning is better than a missing one.
     let status = admin.tier_status(&[&before.name]).await;
     if status.is_ok_and(|status| status.tier.is_none()) {
         let note = "the cluster has no tier: this has no effect until the broker's setting tier.url \
@@ -53,12 +56,12 @@ pub(super) async fn announce(
     Ok(())
 }
 
-/// What going from one to the other does to what is where; `None` if nothing of this kind changes.
+/// The effect of a change on where records are stored, or `None` if it has none.
 fn effect(before: &TopicConfig, after: &TopicConfig) -> Option<Effect> {
     move_effect(&(*before).into(), &(*after).into(), UNITS)
 }
 
-/// What going from one to the other deletes.
+/// The effect of a change on which records are deleted.
 fn deleted(before: &TopicConfig, after: &TopicConfig) -> Option<Effect> {
     delete_effect(&(*before).into(), &(*after).into(), UNITS)
 }

@@ -1,4 +1,4 @@
-//! Topics as answers; field names are the API's.
+//! Output views of topics. Field names match the API.
 
 use std::time::Duration;
 
@@ -12,7 +12,6 @@ use crate::moment::show_utc;
 use crate::output::{Answer, columns, facts};
 use crate::units::{show_bytes, show_count, show_duration};
 
-/// One topic.
 #[derive(Serialize)]
 pub(super) struct TopicView {
     name: String,
@@ -25,7 +24,7 @@ pub(super) struct TopicView {
     create_time_ms: i64,
 }
 
-/// Settings; what is absent follows the broker's defaults.
+/// Topic settings. Absent ones use the broker's defaults.
 struct ConfigView(TopicConfig);
 
 impl From<Topic> for TopicView {
@@ -64,7 +63,7 @@ impl ConfigView {
     }
 }
 
-/// The value of a setting for people.
+/// Formats a setting's value for display.
 fn shown(setting: &Setting, number: i64) -> String {
     match (setting.form, u64::try_from(number)) {
         (Form::TimeOrForever(..), Err(_)) => "forever".to_owned(),
@@ -93,7 +92,6 @@ impl Answer for TopicView {
     }
 }
 
-/// Several topics.
 #[derive(Serialize)]
 pub(super) struct TopicList {
     topics: Vec<TopicView>,
@@ -183,7 +181,6 @@ impl From<Partition> for PartitionView {
 }
 
 impl TopicDescription {
-    /// Of a topic and the state of its partitions.
     pub(super) fn new(topic: Topic, partitions: Vec<Partition>) -> TopicDescription {
         let partitions = partitions.into_iter().map(PartitionView::from).collect();
         TopicDescription {

@@ -1,4 +1,4 @@
-//! Brokers and their quorum. Replicas take two rounds to catch up.
+//! Fake brokers and their quorum. Replicas take two rounds to catch up.
 
 use futures::stream::BoxStream;
 use headwater_core::metadata::OPERATOR_LEVEL;

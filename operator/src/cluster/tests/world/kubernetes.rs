@@ -1,4 +1,5 @@
-//! The API server, the StatefulSet's controller and the kubelet. Pod `demo-N` runs on node `node-N` in zone `zN`.
+//! A fake API server, StatefulSet controller and kubelet. Pod `demo-N` runs on node `node-N` in
+//! zone `zN`.
 
 use k8s_openapi::ByteString;
 use serde_json::{Value, json};
@@ -22,7 +23,7 @@ pub(in crate::cluster) fn claim_path(pod: &str) -> String {
     format!("/api/v1/namespaces/headwater/persistentvolumeclaims/data-{pod}")
 }
 
-/// Replaces the fields that the patch has.
+/// Overwrites the top-level fields that `patch` contains.
 pub(super) fn merge(object: &mut Value, patch: Value) {
     for (field, value) in patch.as_object().unwrap() {
         object[field] = value.clone();
@@ -37,7 +38,7 @@ impl World {
     pub(super) fn serve(&mut self, (method, path, body): Asked) -> (u16, Value) {
         let name = body["metadata"]["name"].as_str().unwrap_or_default();
         match method.as_str() {
-            // Nodes are listed by labels that only deleted ones had.
+            // The operator lists nodes only by labels that deleted nodes had.
             "GET" if path == "/api/v1/nodes" => return (200, json!({"metadata": {}, "items": []})),
             "GET" => return read(&self.objects, &path),
             "DELETE" => return self.delete_claim(&path, &body),
@@ -95,7 +96,7 @@ impl World {
         self.terminate(&pod_path(pod));
     }
 
-    /// Asks for the deletion of an object.
+    /// Marks an object for deletion.
     pub(in crate::cluster) fn terminate(&mut self, path: &str) {
         self.objects.get_mut(path).unwrap()["metadata"]["deletionTimestamp"] = json!(LONG_AGO);
     }
@@ -105,7 +106,7 @@ impl World {
         self.terminate(&pod_path(pod));
     }
 
-    /// Deletes the node of a pod, to which its volume is bound.
+    /// Deletes the node to which a pod's volume is bound.
     pub(in crate::cluster) fn lose_node(&mut self, pod: &str) {
         self.strand(pod, HOSTNAME_LABEL, &pod.replace("demo", "node"));
     }
@@ -128,7 +129,7 @@ impl World {
         self.objects.remove(&pod_path(pod));
     }
 
-    /// The storage of the broker that runs in a pod.
+    /// Returns the storage id of the broker running in a pod.
     pub(super) fn storage_id(&self, pod: &str) -> Option<String> {
         self.objects.get(&pod_path(pod))?["status"]["podIP"].as_str()?;
         Some(
@@ -158,7 +159,7 @@ impl World {
                 is_wanted || !is_member,
                 "{name} is removed before it has left"
             );
-            // A claim is kept only for a pod that runs.
+            // A terminating claim is protected only while its pod runs.
             let is_released = self.objects.get(&claim).is_some_and(is_terminating)
                 && self.storage_id(&name).is_none();
             if is_released {

@@ -44,7 +44,7 @@ fn only_members_of_the_present_generation_commit() {
         "{refused}"
     );
 
-    // Who is asked to join again commits first.
+    // A member that must rejoin can still commit first.
     let again = bench.join_classic(Join {
         member: Some(leader.member.clone()),
         ..join("a")

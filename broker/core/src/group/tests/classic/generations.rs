@@ -1,4 +1,4 @@
-//! From the first join to an assignment, and on to the next one.
+//! From the first join to an assignment, and on to the next generation.
 
 use super::*;
 
@@ -27,7 +27,7 @@ fn members_meet_and_each_gets_what_the_leader_wrote_for_it() {
         members,
         [(&leader.member, metadata), (&other.member, metadata)]
     );
-    assert_eq!(other.members, [], "only the leader divides");
+    assert_eq!(other.members, [], "only the leader assigns");
     assert_eq!(bench.group_state(), GroupState::Completing);
 
     let waits = bench.sync(&other, &[]);
@@ -41,7 +41,7 @@ fn members_meet_and_each_gets_what_the_leader_wrote_for_it() {
     assert_eq!(
         bench.synced(again).assignment,
         "\0more\u{7f}",
-        "the answer may get lost"
+        "the response may be lost"
     );
 
     let group = bench.describe_group();
@@ -98,7 +98,7 @@ fn who_joins_later_lets_all_others_join_again() {
     assert_eq!(
         (&led.leader, led.members.len()),
         (&leader.member, 3),
-        "it goes on leading"
+        "the leader is unchanged"
     );
     assert_ne!(led.generation, leader.generation);
     assert_eq!(last.generation, led.generation);

@@ -1,4 +1,4 @@
-//! Classic groups beside others, ids, and bounds.
+//! Mixing group protocols, member ids, and limits.
 
 use super::*;
 use crate::group::limits::{CLASSIC_MEMBER_BYTES_MAX, MEMBERS_MAX};
@@ -17,7 +17,7 @@ fn a_group_changes_its_kind_only_while_it_is_empty() {
     let [leader, other] = bench.pair();
     let summary = bench.describe_group().summary;
     assert_eq!(summary.kind, GroupKind::Classic);
-    assert!(summary.epoch > epoch, "it counts on");
+    assert!(summary.epoch > epoch, "the epoch keeps increasing");
     let native = || Request::Join(Box::new(testing::join("n", &["orders"])));
     let refused = bench.ask(GROUP, native()).unwrap_err();
     assert_eq!(refused.reason(), Reason::GroupProtocolMismatch);
@@ -67,7 +67,7 @@ fn a_client_that_asks_for_it_gets_its_id_first() {
 }
 
 impl Bench {
-    /// Lets a client have an id that it never uses.
+    /// Issues a member id that is never used.
     fn take_id(&mut self) {
         let ticket = self.join_classic(Join {
             id_first: true,
@@ -94,7 +94,7 @@ fn an_id_that_nobody_has_used_holds_up_no_other_group() {
     for _ in 0..10 {
         bench.pass(1_000);
     }
-    assert_eq!(bench.describe_group().members, [], "its silence is noticed");
+    assert_eq!(bench.describe_group().members, [], "the session expires");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Members with a static name.
+//! Static members.
 
 use super::*;
 
@@ -48,7 +48,7 @@ fn a_leader_that_returns_does_not_divide_again() {
         assert_eq!(returned.skip_assignment, can_skip_assignment);
         let (leads, members) = match can_skip_assignment {
             true => (&returned.member, 2),
-            // A client that does not know better would divide if it found itself.
+            // An older client would compute an assignment if it saw itself as the leader.
             false => (&leader.member, 0),
         };
         assert_eq!((&returned.leader, returned.members.len()), (leads, members));

@@ -1,4 +1,4 @@
-//! Members that fall silent, are slow, or go without a word.
+//! Members that stop sending heartbeats, are slow, or disconnect.
 
 use super::*;
 
@@ -7,7 +7,7 @@ fn who_does_not_join_again_in_time_is_left_behind() {
     let mut bench = Bench::new(&[("orders", 2)]);
     let [leader, other] = bench.pair();
     let new = bench.join_classic(join("c"));
-    // It is alive, and does not join again.
+    // They send heartbeats but do not rejoin.
     for _ in 0..29 {
         bench.pass(1_000);
         assert!(bench.beat(&caller(&leader)).is_err());

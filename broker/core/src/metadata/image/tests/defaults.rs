@@ -1,4 +1,4 @@
-//! What holds for topics that do not say.
+//! Cluster-wide topic defaults.
 
 use super::*;
 use crate::metadata::testing::{level_2, topic_defaults};

@@ -1,4 +1,4 @@
-//! Disruption tokens, and what else the operator asks for around a restart.
+//! Disruption tokens, and the operator's other commands around a restart.
 
 use super::elections::{fence, in_sync, judge, restart, state, three, unfence};
 use super::*;
@@ -8,7 +8,7 @@ use crate::metadata::command::LostWrites;
 use crate::metadata::testing::peer;
 use crate::placement::Operation;
 
-/// Applies a command by way of its persisted form.
+/// Applies a command and checks that it and the image survive encoding.
 fn accept(image: &mut Image, command: Command) {
     let encoded = EncodedCommand::of(&command, image).unwrap();
     assert_eq!(encoded.decode().as_ref(), Ok(&command));

@@ -1,4 +1,4 @@
-//! Who leads, and who is in sync, when brokers come and go.
+//! Leaders and ISRs when brokers are fenced, unfenced and restarted.
 
 use headwater_record::Offset;
 
@@ -16,7 +16,7 @@ pub(super) const KEY: headwater_log::PartitionKey = headwater_log::PartitionKey 
     index: 0,
 };
 
-/// Three live brokers, and a topic of one partition on all of them.
+/// Three live brokers, and a single-partition topic on all of them.
 pub(super) fn three() -> Image {
     let mut image = cluster(3);
     create_topic(&mut image, "orders", 1, 1);
@@ -27,7 +27,7 @@ pub(super) fn three() -> Image {
     image
 }
 
-/// Who leads the partition, and who could.
+/// Formats the partition's leader, ISR and eligible replicas.
 pub(super) fn state(image: &Image) -> String {
     let partition = image.partition(KEY).unwrap();
     let numbers = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect::<Vec<_>>();
@@ -52,7 +52,7 @@ pub(super) fn unfence(image: &mut Image, broker: u32) {
     assert_eq!(image.apply(&unfence), Ok(Applied::BrokerUnfenced));
 }
 
-/// A broker starts again, on a disk that may have lost something.
+/// Restarts a broker, whose disk may have lost writes.
 pub(super) fn restart(image: &mut Image, broker: u32, lost_writes: LostWrites) {
     let incarnations = [broker.into(), 100 + u128::from(image.revision().0)];
     let mut register = registration(broker.into(), &incarnations);
@@ -200,7 +200,7 @@ fn a_disk_that_may_have_lost_records_counts_no_more_where_others_have_them() {
     assert_eq!(state(&image), "led by 1 under 3, in sync [1], eligible []");
 }
 
-/// A broker tells how far its log reaches.
+/// Reports a broker's log end.
 fn tell(image: &mut Image, broker: u32, leader_epoch: u32, offset: u64) -> Applied {
     let end = LogEnd {
         leader_epoch: Some(LeaderEpoch(leader_epoch)),
@@ -213,7 +213,7 @@ fn tell(image: &mut Image, broker: u32, leader_epoch: u32, offset: u64) -> Appli
     image.apply(&told).unwrap()
 }
 
-/// All three brokers lose power and start again; the third has not opened its partitions yet.
+/// All three brokers lose power and restart. The third has not opened its partitions yet.
 fn after_a_power_cut(durability: Durability, lost_writes: LostWrites) -> Image {
     let mut image = three();
     let change = update(&image, "orders", |update| {
@@ -237,7 +237,7 @@ fn after_a_power_cut_the_log_that_reaches_furthest_leads_once_all_have_told() {
     assert_eq!(awaited(&image, 1), 1);
     assert_eq!(tell(&mut image, 1, 0, 70), Applied::LogEndsKnown);
     assert_eq!((awaited(&image, 1), awaited(&image, 3)), (0, 1));
-    assert_eq!(tell(&mut image, 1, 0, 99), Applied::Nothing, "told already");
+    assert_eq!(tell(&mut image, 1, 0, 99), Applied::Nothing, "already reported");
     tell(&mut image, 2, 0, 80);
     assert_eq!(state(&image), nobody, "the third may have more");
 
@@ -250,7 +250,7 @@ fn after_a_power_cut_the_log_that_reaches_furthest_leads_once_all_have_told() {
     assert_eq!(
         state(&image),
         nobody,
-        "a later epoch counts more, and 3 is fenced"
+        "the later epoch wins, and 3 is fenced"
     );
     unfence(&mut image, 3);
     assert_eq!(state(&image), "led by 3 under 4, in sync [3], eligible []");

@@ -1,4 +1,4 @@
-//! The topic in which consumer groups keep their state.
+//! The internal topic that stores consumer groups.
 
 use headwater_record::Compression;
 

@@ -1,4 +1,4 @@
-//! Partitions that move, and brokers that leave.
+//! Partition moves and broker decommissioning.
 
 use super::elections::{fence, in_sync, judge, restart, state, unfence};
 use super::*;
@@ -14,7 +14,7 @@ const FIRST: headwater_log::PartitionKey = headwater_log::PartitionKey {
     index: 0,
 };
 
-/// Four live brokers, and a topic of one partition on the first three.
+/// Four live brokers, and a single-partition topic on the first three.
 fn four() -> Image {
     let mut image = cluster(4);
     create_topic(&mut image, "orders", 1, 1);
@@ -22,7 +22,7 @@ fn four() -> Image {
     image
 }
 
-/// Who holds the partition, and who is to.
+/// The partition's current and target replicas.
 fn replicas(image: &Image) -> (Vec<u32>, Vec<u32>) {
     let partition = image.partition(FIRST).unwrap();
     let numbers = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect();
@@ -51,7 +51,7 @@ fn move_to(image: &mut Image, replicas: &[u32]) -> Applied {
     applied
 }
 
-/// The leader takes these and no others into the in-sync set.
+/// The leader sets the ISR to itself and exactly these members.
 fn take_in(image: &mut Image, leader: u32, members: &[u32]) {
     let members: Vec<Peer> = members.iter().map(|id| peer(image, *id)).collect();
     let change = in_sync(image, leader, &members);
@@ -104,7 +104,7 @@ fn another_order_of_the_same_replicas_changes_the_leader_at_once() {
     let led_by_2 = "led by 2 under 1, in sync [1, 2, 3], eligible []";
     assert_eq!(state(&image), led_by_2);
     assert_eq!(move_to(&mut image, &[2, 1, 3]), Applied::Nothing);
-    // After a restart another one leads, until the preferred one is asked for again.
+    // After a restart another replica leads, until the move is repeated.
     restart(&mut image, 2, LostWrites::None);
     unfence(&mut image, 2);
     take_in(&mut image, 1, &[2, 3]);

@@ -1,11 +1,11 @@
-//! Which brokers hold which partitions.
+//! Replica placement.
 
 use super::*;
 use crate::metadata::command::LostWrites;
 use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
 use crate::metadata::testing::peer;
 
-/// Changes how many replicas the topic `orders` has.
+/// Changes the replication factor of `orders`.
 fn replicate(image: &mut Image, replication_factor: u32) {
     let replication_factor = Some(replication_factor);
     let change = update(image, "orders", |update| {
@@ -27,7 +27,7 @@ fn replicas(image: &Image) -> Vec<Vec<u32>> {
     partitions(image).iter().map(numbers).collect()
 }
 
-/// The leader, broker 1, takes others into the in-sync set of a partition.
+/// The leader, broker 1, sets a partition's ISR to itself and these members.
 fn take_in(image: &mut Image, index: u32, members: &[u32]) {
     let partition = &partitions(image)[index as usize];
     let change = InSyncChange {
@@ -40,12 +40,12 @@ fn take_in(image: &mut Image, index: u32, members: &[u32]) {
     let (broker, changes) = (BrokerId(1), vec![change]);
     let change = Command::ChangeInSync(ChangeInSync { broker, changes });
     let Applied::InSync(judged) = image.apply(&change).unwrap() else {
-        panic!("it is a change of in-sync sets");
+        panic!("expected ISR results");
     };
     assert_eq!(judged.refused, []);
 }
 
-/// A topic of a broker that was alone, and two brokers more.
+/// A topic created on a single broker, after two more brokers have joined.
 fn grown_cluster(topic_partitions: u32) -> Image {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, topic_partitions);

@@ -6,7 +6,7 @@ use super::*;
 use crate::limits::{NAMED_PRODUCER_UNUSED_MS_MIN, NAMED_PRODUCERS_MAX, PRODUCER_ID_BLOCK_MAX};
 use crate::metadata::testing::{allocate, init_producer};
 
-/// When the tests take place.
+/// The wall-clock time in these tests.
 const NOW_MS: i64 = 1_700_000_000_000;
 
 fn named(id: i64, epoch: i16, last_used_ms: i64) -> Result<Applied, Refused> {
@@ -46,7 +46,7 @@ fn a_name_leads_to_the_same_id_with_a_higher_epoch_until_these_are_used_up() {
     let init = |time_ms| init_producer("p", time_ms);
     assert_eq!(image.apply(&init(NOW_MS)), named(1, 0, NOW_MS));
     assert_eq!(image.apply(&init(NOW_MS + 1)), named(1, 1, NOW_MS + 1));
-    let earlier = "of a proposer whose clock is behind";
+    let earlier = "the proposer's clock is behind";
     assert_eq!(image.apply(&init(5)), named(1, 2, NOW_MS + 1), "{earlier}");
     let name = ProducerName::parse("shop/p", "").unwrap();
     let producers = Arc::make_mut(&mut image.named_producers);
@@ -54,7 +54,8 @@ fn a_name_leads_to_the_same_id_with_a_higher_epoch_until_these_are_used_up() {
     assert_eq!(image.apply(&init(NOW_MS)), named(2, 0, NOW_MS + 1));
 }
 
-/// A cluster that can take no more names; the n-th was last used n milliseconds after the first.
+/// A cluster at the limit of named producers. The n-th was last used n milliseconds after the
+/// first.
 fn full() -> Image {
     let mut image = cluster(1);
     let producer = |number: usize| {
@@ -80,7 +81,7 @@ fn a_new_name_takes_the_place_of_the_one_that_was_unused_longest_and_for_a_week(
         let new = init_producer("new", time_ms);
         refused(&image, new, "LIMIT_EXCEEDED", message);
     }
-    // A name that is known needs no place.
+    // An existing name evicts nothing.
     assert_eq!(
         image.apply(&init_producer("p1", NOW_MS + 9)),
         named(2, 4, NOW_MS + 9)

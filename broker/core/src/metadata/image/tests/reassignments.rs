@@ -57,7 +57,7 @@ fn set_followers(image: &mut Image, leader: u32, followers: &[u32]) {
     assert_eq!(judge(image, leader, change), Ok(()));
 }
 
-/// The replicas of the first partition, then those that it adds and removes.
+/// The first partition's replicas, then those being added and removed.
 fn progress(image: &Image) -> [Vec<BrokerId>; 3] {
     let partition = image.partition(KEY).unwrap();
     let changes = partition.reassignment().map(|it| (it.adding, it.removing));

@@ -1,4 +1,4 @@
-//! Damaged replicas give way to sound ones, and never to nothing.
+//! Damaged replicas yield to healthy ones, but only if one exists.
 
 use super::elections::{KEY, fence, in_sync, judge, restart, state, three, unfence};
 use super::*;
@@ -97,7 +97,7 @@ fn a_log_that_does_not_open_gives_way_to_any_complete_one_and_is_never_discarded
     fence(&mut image, 3);
     fence(&mut image, 2);
     assert_eq!(state(&image), "led by 1 under 0, in sync [1], eligible [2]");
-    assert!(!report(&mut image, 1, Unopened), "nobody could take over");
+    assert!(!report(&mut image, 1, Unopened), "no replica could take over");
     unfence(&mut image, 2);
     assert!(report(&mut image, 1, Unopened));
     assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible []");

@@ -1,4 +1,4 @@
-//! Images of clusters that are rebuilt from another's snapshot.
+//! Images of clusters restored from another cluster's snapshot.
 
 use headwater_record::Offset;
 use uuid::Uuid;
@@ -10,7 +10,7 @@ use crate::metadata::command::CreateGroupsTopic;
 use crate::metadata::testing::{allocate, init_producer, topic_defaults};
 use crate::metadata::tier::{RestoredFrom, TierHead};
 
-/// The new cluster, in the directory of broker 3 of the tests.
+/// The new cluster, in the data directory of test broker 3.
 fn new_cluster() -> Cluster {
     Cluster {
         id: ClusterId(Uuid::from_u128(0xC2)),

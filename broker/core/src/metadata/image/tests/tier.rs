@@ -1,4 +1,4 @@
-//! Heads of the tier, tombstones that wait for it, adoption, and the feature level of all that.
+//! Tier heads, deletions that wait for the tier, adoption, and their feature level.
 
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -16,7 +16,7 @@ fn partition(index: u32) -> PartitionKey {
     topic_id(1).partition(PartitionIdx(index))
 }
 
-/// A head of the first leadership.
+/// A head of leader epoch 0.
 fn head(number: u64, start: u64, end: u64) -> TierHead {
     TierHead {
         number,
@@ -34,7 +34,7 @@ fn follows(parent: Option<u64>, index: u32, head: TierHead) -> TierHeadCommit {
     }
 }
 
-/// Of the broker that leads every partition of [`tiered`].
+/// A command from the broker that leads every partition of [`tiered`].
 fn commit(heads: Vec<TierHeadCommit>) -> Command {
     Command::CommitTierHeads(CommitTierHeads {
         broker: BrokerId(1),
@@ -73,7 +73,7 @@ fn a_head_replaces_the_one_that_it_names_as_its_parent() {
     assert_eq!(
         topic.revision,
         Revision(3),
-        "what is in the tier is no change of the topic"
+        "a tier head does not change the topic's revision"
     );
     assert_eq!(image.partition(partition(3)), None);
 }
@@ -149,7 +149,7 @@ fn a_head_of_a_leadership_that_has_ended_is_refused() {
     let stale = follows(Some(4), 0, head(5, 10, 30));
     let Ok(Applied::TierHeads(JudgedHeads { refused, .. })) = image.apply(&commit(vec![stale]))
     else {
-        panic!("heads are judged");
+        panic!("expected tier head results");
     };
     let current = LeaderEpoch(1);
     let why = TierHeadRefused::StaleEpoch { current };
@@ -168,7 +168,7 @@ fn heads_of_one_command_are_judged_one_by_one_in_their_order() {
         follows(None, 2, head(1, 0, 10)),
         follows(None, 0, head(7, 10, 30)),
         follows(None, 1, head(1, 0, 0)),
-        // The one before it is its parent already.
+        // Its parent is the head committed earlier in this command.
         follows(Some(1), 2, head(2, 0, 20)),
         follows(Some(1), 2, head(3, 0, 30)),
     ]);
@@ -201,7 +201,7 @@ fn a_command_names_a_bounded_number_of_heads() {
     let bytes = crate::metadata::wire::encode_command(&most).len();
     assert!(bytes < crate::limits::COMMAND_BYTES_MAX, "{bytes}");
     let more = commit(vec![same; TIER_HEADS_PER_COMMAND_MAX + 1]);
-    let message = "tier heads of one command are limited to 10000; send several commands";
+    let message = "tier heads in one command are limited to 10000; send several commands";
     refused(&image, more, "LIMIT_EXCEEDED", message);
 }
 
@@ -320,7 +320,7 @@ fn only_the_cluster_that_it_was_restored_from_is_adopted() {
     assert_eq!(image.apply(&adopt(CLUSTER)), Ok(Applied::Nothing));
 }
 
-/// Everything that an image of before the tier must not take.
+/// The commands that an image from before tiered storage must reject.
 fn commands_of_the_tier() -> Vec<Command> {
     let mut tiering = create("more", 9, 1);
     tiering.config.tiering = Some(false);
@@ -357,7 +357,7 @@ fn an_image_of_before_the_tier_takes_nothing_of_it_until_its_level_is_raised() {
         refused(&image, command, "FEATURE_LEVEL_TOO_LOW", message);
     }
     create_topic(&mut image, "plain", 8, 1);
-    assert_eq!(image.feature_level(), 1, "and all else goes on as it was");
+    assert_eq!(image.feature_level(), 1, "other commands still work at the old level");
 
     let raise = |level| Command::RaiseFeatureLevel { level };
     let message = "feature level 2 is above 1, the highest that all brokers support; upgrade them";

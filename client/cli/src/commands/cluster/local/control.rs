@@ -16,7 +16,7 @@ use crate::failure::{Exit, Failure, Outcome};
 use crate::session::Session;
 use crate::units::show_duration;
 
-/// Pause after a failed accept, such as for lack of file descriptors.
+/// Backoff after a failed accept, for example when file descriptors run out.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(200);
 
 /// The id of the new process once the broker is ready, or the reason for the failure.
@@ -94,7 +94,7 @@ fn socket_name(dir: &Path) -> io::Result<PathBuf> {
     }
     let path = std::env::temp_dir().join(name);
     let connected = std::os::unix::net::UnixStream::connect(&path);
-    // A file that nobody listens on is left from an earlier cluster.
+    // A socket file without a listener is left over from an earlier cluster.
     if connected.is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused) {
         std::fs::remove_file(&path)?;
     }

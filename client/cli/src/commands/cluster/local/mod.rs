@@ -1,4 +1,4 @@
-//! `headwater cluster start`: several brokers on this machine, each a process of its own.
+//! `headwater cluster start`: runs several brokers on this machine, each in its own process.
 
 mod control;
 mod places;
@@ -27,10 +27,10 @@ use crate::units::{show_duration, show_many};
 
 const DATA_DIR_DEFAULT: &str = "headwater-cluster";
 
-/// How often the cluster is asked whether its brokers are there.
+/// Interval between polls for broker readiness.
 const LOOK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// After this it is said where to look.
+/// If startup takes longer than this, the user is pointed to the broker logs.
 const PATIENCE: Duration = Duration::from_secs(15);
 
 /// Start a local cluster of several brokers
@@ -52,7 +52,7 @@ pub(crate) struct StartArgs {
     local: LocalArgs,
 }
 
-/// What a broker of the cluster is told.
+/// Arguments passed to each broker process.
 #[derive(Debug, clap::Args)]
 pub(crate) struct BrokerArgs {
     #[command(flatten)]
@@ -78,7 +78,7 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
     let client = Client::connect_lazy(config.request_timeout(Duration::from_secs(2)));
     let client = client.map_err(|error| Failure::from_client("find the brokers", &error))?;
     let mut processes = Processes::default();
-    // A new broker joins when all before it are there, so that their ids count like their folders.
+    // New brokers join one at a time, so that their ids match their directory numbers.
     let (present, mut new): (Vec<_>, VecDeque<_>) = places.in_order();
     for way in present {
         processes.start(&places, way)?;
@@ -152,7 +152,7 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
     ))
 }
 
-/// Runs one broker until standard input ends, as it does with the process that has started it.
+/// Runs one broker until stdin closes, which also happens when the parent process exits.
 pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
     let (raw, settings) = settings(&args.broker).map_err(|error| {
         // One line, which `cluster start` repeats from the log.
@@ -176,7 +176,8 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
     ran.map_err(|error| Failure::new(format!("the broker has failed: {error:#}")))
 }
 
-/// The file and the flags count; variables are the same for all brokers, and meant for none.
+/// Reads settings from the file and flags only. Environment variables are ignored, because all
+/// brokers would inherit the same ones.
 fn settings(args: &headwater_broker::args::Args) -> Result<(RawConfig, Settings), ConfigError> {
     let layers = args.layers(std::iter::empty())?;
     let raw = RawConfig::read(&layers)?;
@@ -184,7 +185,7 @@ fn settings(args: &headwater_broker::args::Args) -> Result<(RawConfig, Settings)
     Ok((raw, settings))
 }
 
-/// The id of a broker that is live.
+/// Returns the broker's id if it is registered and not fenced.
 fn id_of(way: &Way, brokers: &[Broker]) -> Option<i32> {
     let address = advertised(way.listen.client);
     let mut brokers = brokers.iter();
@@ -195,10 +196,10 @@ fn id_of(way: &Way, brokers: &[Broker]) -> Option<i32> {
 fn nothing_left(last: &Ended) -> Failure {
     Failure::new("no broker is left")
         .why(&last.why)
-        .fix(format!("look into {}", last.log.display()))
+        .fix(format!("see {}", last.log.display()))
 }
 
-/// What the user sees.
+/// Prints cluster status for the user.
 struct Page<'a> {
     session: &'a Session,
     places: &'a Places,

@@ -1,4 +1,4 @@
-//! Where the brokers of a local cluster keep their data and listen.
+//! Data directories and listen addresses of a local cluster's brokers.
 
 use std::collections::VecDeque;
 use std::fs::{self, File, OpenOptions};
@@ -15,34 +15,34 @@ use super::ports::{self, Listen};
 use crate::commands::local::{LocalArgs, advertised};
 use crate::failure::{Failure, Outcome};
 
-/// Brokers of a new cluster, if nobody says how many.
+/// Number of brokers in a new cluster without `--brokers`.
 const BROKERS_DEFAULT: u16 = 3;
 
-/// File with the secret by which the brokers know each other.
+/// Name of the file with the shared secret that brokers authenticate each other with.
 const SECRET: &str = "secret";
 
-/// The brokers of a local cluster.
+/// The directory and brokers of a local cluster.
 pub(super) struct Places {
     pub(super) dir: PathBuf,
     pub(super) ways: Vec<Way>,
 }
 
-/// One broker. Its configuration, data and log are beside each other, named after it.
+/// One broker. Its configuration file, data directory and log are siblings, named after it.
 #[derive(Clone, Debug)]
 pub(super) struct Way {
-    /// From 1 on.
+    /// Starts at 1.
     pub(super) number: u16,
     pub(super) listen: Listen,
 }
 
-/// What counts here of a configuration file; people may have added to it.
+/// The part of a broker's configuration file that is read back. Users may have added other keys.
 #[derive(Deserialize)]
 struct Written {
     listen: Listen,
 }
 
 impl Way {
-    /// The broker's folder, and the stem of its files.
+    /// Name of the broker's data directory, and stem of its file names.
     pub(super) fn name(&self) -> String {
         format!("broker-{}", self.number)
     }
@@ -57,7 +57,7 @@ impl Way {
 }
 
 impl Places {
-    /// Reads what the directory has, and makes what it does not have.
+    /// Loads the existing brokers from the directory and creates any missing configuration.
     pub(super) fn prepare(args: &LocalArgs, brokers: Option<u16>) -> Outcome<(Places, Control)> {
         let dir = &args.data_dir;
         let failed = |error: io::Error| {
@@ -105,8 +105,8 @@ impl Places {
         Ok((Places { dir, ways }, control))
     }
 
-    /// Those that start at once, and those that join one after the other. A cluster needs most of its brokers to come
-    /// back; a new one begins with a single broker.
+    /// Returns the brokers to start immediately and those that join one at a time. An existing
+    /// cluster needs a majority to recover; a new one starts with a single broker.
     pub(super) fn in_order(&self) -> (Vec<&Way>, VecDeque<&Way>) {
         let is_known = |way: &&Way| self.dir.join(way.name()).exists();
         let (mut present, new): (Vec<_>, Vec<_>) = self.ways.iter().partition(is_known);
@@ -117,7 +117,7 @@ impl Places {
         (present, new)
     }
 
-    /// The internal addresses of all but one.
+    /// Returns the comma-separated internal addresses of all other brokers.
     pub(super) fn others(&self, way: &Way) -> String {
         let others = self.ways.iter().filter(|other| other.number != way.number);
         let addresses: Vec<_> = others
@@ -132,7 +132,7 @@ impl Places {
         !ways.any(|way| self.dir.join(way.name()).exists())
     }
 
-    /// Where clients connect, for `--endpoint`.
+    /// Returns the client addresses in the format of `--endpoint`.
     pub(super) fn endpoint(&self) -> String {
         let addresses: Vec<_> = self
             .ways
@@ -161,16 +161,18 @@ fn read(dir: &Path, number: u16) -> Outcome<Option<Way>> {
     Ok(Some(Way { number, listen }))
 }
 
-/// Names in the file are relative to it, so that the directory can be moved.
+/// Writes a broker's configuration file. Its paths are relative, so that the directory can be
+/// moved.
 fn write(dir: &Path, way: &Way) -> io::Result<()> {
     let config = json!({
         "data_dir": way.name(),
         "node_name": way.name(),
         "listen": way.listen,
         "internal": { "secret_file": SECRET },
-        // They stop together: none of them has to wait until another one is done with it.
+        // All brokers stop together, so none needs to wait for its peers.
         "shutdown_grace": "2s",
-        // As in the quickstart: for programs of people who try Kafka clients, and who begin with one consumer.
+        // Same as the quickstart: convenient for trying Kafka clients, usually with a single
+        // consumer.
         "topics": { "auto_create": true },
         "groups": { "first_rebalance_delay": "0s" },
     });
@@ -192,7 +194,7 @@ fn make_secret(dir: &Path) -> io::Result<()> {
     write_whole(dir, SECRET, &digits)
 }
 
-/// Only this user may read it. A file that is there is whole.
+/// Writes a file atomically, readable only by its owner.
 fn write_whole(dir: &Path, name: &str, text: &str) -> io::Result<()> {
     let new = dir.join(format!("{name}.new"));
     let mut options = OpenOptions::new();

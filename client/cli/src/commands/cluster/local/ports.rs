@@ -11,7 +11,7 @@ use crate::failure::{Failure, Outcome};
 /// Ports tried for one listener.
 const ATTEMPTS_MAX: usize = 1000;
 
-/// Addresses of a broker, as its configuration file has them.
+/// A broker's listen addresses, as stored in its configuration file.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub(super) struct Listen {
     pub(super) client: SocketAddr,

@@ -12,15 +12,15 @@ use tokio::task::JoinSet;
 use super::places::{Places, Way};
 use crate::failure::{Failure, Outcome};
 
-/// What a broker needs at least.
+/// Minimum memory limit of a broker.
 const MEMORY_BYTES_MIN: u64 = 256 << 20;
 
-/// Brokers that run.
 #[derive(Default)]
 pub(super) struct Processes {
     running: Vec<Process>,
     ends: JoinSet<(u32, io::Result<ExitStatus>)>,
-    /// Looked up at the first start: after a rebuild, the system names the deleted file.
+    /// Path of this executable, cached at the first start: after a rebuild, the OS reports the
+    /// deleted file.
     program: Option<PathBuf>,
 }
 
@@ -28,11 +28,11 @@ struct Process {
     way: Way,
     id: u32,
     log: PathBuf,
-    /// The broker stops when it ends, however this process does.
+    /// The broker stops when this pipe closes, however the parent process exits.
     stdin: Option<ChildStdin>,
 }
 
-/// A broker that has ended.
+/// A broker process that has exited.
 pub(super) struct Ended {
     pub(super) way: Way,
     /// Whether [`Processes::request_stop`] was called for it.
@@ -42,7 +42,7 @@ pub(super) struct Ended {
 }
 
 impl Processes {
-    /// Starts this very program as a broker.
+    /// Spawns the current executable as a broker.
     pub(super) fn start(&mut self, places: &Places, way: &Way) -> Outcome {
         let log = places.dir.join(way.log());
         let failed = |error: io::Error| {
@@ -82,7 +82,8 @@ impl Processes {
         let mut child = command
             .env("NO_COLOR", "1")
             .current_dir(&places.dir)
-            // Ctrl-C is for this process, which then stops the brokers.
+            // A separate process group keeps Ctrl-C from reaching the broker. This process stops
+            // it.
             .process_group(0)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
@@ -114,14 +115,14 @@ impl Processes {
         self.running.is_empty()
     }
 
-    /// The id of a broker's process.
+    /// Returns the broker's process id, or 0 if it is not running.
     pub(super) fn id(&self, way: &Way) -> u32 {
         let mut running = self.running.iter();
         let process = running.find(|process| process.way.name() == way.name());
         process.map_or(0, |process| process.id)
     }
 
-    /// Begins the graceful shutdown of one broker. Returns false if it is not running.
+    /// Starts a graceful shutdown of one broker. Returns false if it is not running.
     pub(super) fn request_stop(&mut self, way: &Way) -> bool {
         let mut running = self.running.iter_mut();
         let process = running.find(|process| process.way.number == way.number);
@@ -134,7 +135,7 @@ impl Processes {
         running.any(|process| process.way.number == way.number && process.stdin.is_some())
     }
 
-    /// Waits until a broker ends.
+    /// Waits for the next broker to exit.
     pub(super) async fn next_end(&mut self) -> Ended {
         loop {
             let Some(ended) = self.ends.join_next().await else {
@@ -162,14 +163,14 @@ impl Processes {
         }
     }
 
-    /// Lets all of them end by themselves, and waits for that.
+    /// Shuts all brokers down gracefully and waits for them to exit.
     pub(super) async fn stop(mut self) {
         self.running.clear();
         while self.ends.join_next().await.is_some() {}
     }
 }
 
-/// What a broker that could not go on has said.
+/// Returns the fatal error on the last line of a broker's log, if any.
 fn last_words(log: &PathBuf) -> Option<String> {
     let text = fs::read_to_string(log).ok()?;
     let last = text.lines().rfind(|line| !line.is_empty())?;

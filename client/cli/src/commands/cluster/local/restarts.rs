@@ -12,7 +12,8 @@ use super::processes::{Ended, Processes};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Requests that await their response. Several can, because a broker may need another one for its quorum.
+/// Pending restart requests. There can be several, because a broker may need another one to form a
+/// quorum.
 #[derive(Default)]
 pub(super) struct Restarts {
     pending: Vec<(Way, Request)>,
@@ -70,8 +71,8 @@ impl Restarts {
     }
 }
 
-/// Polls until one of the brokers is ready. The cluster's list of brokers cannot tell: it shows a killed broker as live
-/// until its session expires.
+/// Polls `/readyz` until one of the brokers is ready. The cluster's broker list is no use here: it
+/// shows a killed broker as live until its session expires.
 pub(super) async fn first_ready(ways: Vec<Way>) -> Way {
     if ways.is_empty() {
         return std::future::pending().await;

@@ -23,7 +23,7 @@ pub(super) struct Bundle {
 }
 
 impl Bundle {
-    /// Returns what was read, or notes why `what` is missing.
+    /// Returns the value of a successful read. Otherwise records why `what` is missing.
     pub(super) fn read<T>(&mut self, what: &str, read: Result<T, impl Into<Failure>>) -> Option<T> {
         let note = |failure| {
             self.unread
@@ -81,7 +81,8 @@ impl Bundle {
         }
         self.texts.push(("summary.txt".to_owned(), summary));
         let mut redactor = Redactor::new();
-        // A message in one part may quote a credential from another, so all fields come first.
+        // A message in one part may quote a credential from another, so redact all fields before
+        // any text.
         for (_, document) in &mut self.documents {
             redactor.fields(document);
         }

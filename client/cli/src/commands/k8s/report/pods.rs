@@ -23,7 +23,8 @@ use crate::kubernetes::brokers::{HTTP_PORT, is_ready};
 use crate::kubernetes::{Kubernetes, PodConnection};
 use crate::session::Session;
 
-/// Bytes kept of one log or one scrape. The default of 2,000 log lines fits at 1 KiB per line.
+/// Maximum size of one log or metrics scrape. The default of 2,000 log lines fits at 1 KiB per
+/// line.
 const TEXT_BYTES_MAX: usize = 2 << 20;
 
 /// Adds the metrics and logs of each pod.
@@ -95,7 +96,7 @@ async fn log(
     in_time(session, doing, tail(log)).await
 }
 
-/// Keeps the newest whole lines that fit. The API's `limitBytes` would keep the oldest.
+/// Keeps the newest complete lines that fit. The API's `limitBytes` would keep the oldest.
 async fn tail(log: impl AsyncRead) -> io::Result<String> {
     let (mut log, mut chunk) = (pin!(log), vec![0; 64 << 10]);
     let (mut kept, mut is_cut) = (VecDeque::<u8>::new(), false);
@@ -108,7 +109,8 @@ async fn tail(log: impl AsyncRead) -> io::Result<String> {
     if !is_cut {
         return Ok(text.into_owned());
     }
-    // A partial line could hold a credential without the name that gets it redacted.
+    // Drop the partial first line: it could hold a credential without the name that triggers
+    // redaction.
     let (_, whole) = text.split_once('\n').unwrap_or_default();
     Ok(format!("[earlier lines left out]\n{whole}"))
 }
@@ -149,7 +151,7 @@ async fn in_time(
     read.map_err(|error| Failure::new(format!("cannot {doing}")).why(error.to_string()))
 }
 
-/// The quorum, brokers and partitions, from the first ready broker that answers.
+/// Fetches the quorum, brokers and partitions from the first ready broker that responds.
 pub(super) async fn metadata(
     kubernetes: &Kubernetes,
     session: &Session,

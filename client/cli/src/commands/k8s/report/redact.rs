@@ -1,4 +1,4 @@
-//! Removes credentials from objects and text. In doubt it removes too much.
+//! Removes credentials from objects and text. It errs on the side of removing too much.
 
 use std::collections::BTreeSet;
 
@@ -7,19 +7,20 @@ use serde_json::{Map, Value};
 
 const REDACTED: &str = "REDACTED";
 
-/// The name of a credential, from its telling word to its end.
+/// Matches a credential's name, from the identifying keyword to the end of the name.
 const CREDENTIAL: &str = r"(?:secret|passw|passphrase|pwd|token|credential|authorization|signature|cookie|(?:access|account|api|private|shared|encryption)[_.-]?key)[\w.-]*";
-/// Endings of names that only say where a credential is kept.
+/// Suffixes of names that refer to a credential's location rather than its value.
 const REFERENCES: [&str; 4] = ["name", "file", "dir", "path"];
 /// Query parameters of `tier.url`.
 const PUBLIC_PARAMETERS: [&str; 3] = ["region", "endpoint", "account"];
-/// Prefixes of annotations whose values stay. Any other may hold a credential, or a copy of the whole object.
+/// Prefixes of annotations whose values are kept. Any other may hold a credential or a copy of the
+/// whole object.
 const PUBLIC_ANNOTATIONS: [&str; 3] = [
     "headwater.dev/",
     "pv.kubernetes.io/",
     "volume.kubernetes.io/",
 ];
-/// A shorter credential is not searched for in other text, where it would match ordinary words.
+/// Shorter credentials are not searched for in other text, where they would match ordinary words.
 const KNOWN_BYTES_MIN: usize = 6;
 
 /// Whether a container's command is one of Headwater's programs.
@@ -30,7 +31,7 @@ pub(super) fn is_our_program(path: &str) -> bool {
 /// The patterns, and the credentials found so far.
 pub(super) struct Redactor {
     credential: Regex,
-    /// Credentials that their form gives away.
+    /// Matches credentials that are recognizable by their format.
     token: Regex,
     userinfo: Regex,
     parameter: Regex,
@@ -62,7 +63,7 @@ impl Redactor {
         }
     }
 
-    /// Redacts fields by their name and place, and remembers the credentials among them.
+    /// Redacts fields by name and location, and remembers the credentials among them.
     pub(super) fn fields(&mut self, value: &mut Value) {
         match value {
             Value::Array(items) => items.iter_mut().for_each(|item| self.fields(item)),
@@ -145,7 +146,7 @@ impl Redactor {
         }
     }
 
-    /// Redacts remembered credentials, and whatever looks like a credential.
+    /// Redacts remembered credentials and anything that looks like one.
     pub(super) fn text(&self, text: &str) -> String {
         let text = self.token.replace_all(text.as_bytes(), REDACTED.as_bytes());
         let text = self.userinfo.replace_all(&text, |found: &Captures<'_>| {

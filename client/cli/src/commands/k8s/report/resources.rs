@@ -21,7 +21,7 @@ use super::bundle::Bundle;
 use crate::kubernetes::Kubernetes;
 use crate::kubernetes::brokers::{BROKER_LABELS, INSTANCE_LABEL};
 
-/// Labels that the chart gives the operator, whatever the release is called.
+/// Labels that the chart sets on the operator, regardless of the release name.
 const OPERATOR_LABELS: &str =
     "app.kubernetes.io/part-of=headwater,app.kubernetes.io/component=operator";
 
@@ -139,7 +139,7 @@ impl Collector<'_> {
         self.add("events", &events);
     }
 
-    /// Lists all namespaces. If that fails, it lists the Cluster's.
+    /// Lists objects in all namespaces, falling back to the Cluster's namespace on failure.
     async fn list_everywhere<K: Object>(&mut self, params: &ListParams) -> Vec<K> {
         match self.list(None, params).await {
             Some(objects) => objects,

@@ -10,11 +10,11 @@ use crate::kubernetes::brokers::BROKER_LABELS;
 use crate::kubernetes::lease::{Operator, operators};
 use crate::kubernetes::{Kubernetes, Refusal};
 
-/// What Kubernetes says.
+/// The Kubernetes objects that belong to the selected Clusters.
 #[derive(Debug, Default)]
 pub(super) struct Findings {
     pub(super) clusters: Vec<Cluster>,
-    /// Of all namespaces that may be read.
+    /// Topics of all readable namespaces.
     pub(super) topics: Vec<Topic>,
     /// The broker pods of the clusters' namespaces.
     pub(super) pods: Vec<Pod>,
@@ -22,14 +22,14 @@ pub(super) struct Findings {
     pub(super) claims: Vec<PersistentVolumeClaim>,
     /// All warnings of the clusters' namespaces.
     pub(super) events: Vec<Event>,
-    /// `None` if Leases may not be read.
+    /// `None` if Leases are not readable.
     pub(super) operators: Option<Vec<Operator>>,
-    /// What could not be read, and why.
+    /// One message per failed read, with its cause.
     pub(super) unread: Vec<String>,
 }
 
 impl Findings {
-    /// What was read, or nothing and a note.
+    /// Returns the objects of a successful read. Otherwise records the error and returns none.
     fn read<T>(&mut self, what: &str, read: Result<Vec<T>, Refusal>) -> Vec<T> {
         read.unwrap_or_else(|refusal| {
             let Failure {
@@ -42,7 +42,7 @@ impl Findings {
     }
 }
 
-/// Everything about the clusters. What cannot be read is noted.
+/// Reads all objects related to the Clusters. Failed reads are recorded in the result.
 pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> Findings {
     let mut namespaces: Vec<_> = clusters
         .iter()

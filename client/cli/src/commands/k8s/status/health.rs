@@ -1,4 +1,5 @@
-//! The findings of all ready brokers. Only a broker itself knows of its full disk or damaged log.
+//! Health findings of all ready brokers. Each is queried, because only a broker itself knows about
+//! its full disk or damaged log.
 
 use futures::{StreamExt as _, stream};
 use headwater_client::types::{Finding, GetHealthResponse, Severity};
@@ -8,7 +9,7 @@ use crate::kubernetes::ask::{PODS_AT_ONCE, ask_broker};
 use crate::kubernetes::{Kubernetes, in_one_line};
 use crate::session::Session;
 
-/// Asks each ready broker. A broker that does not answer gets a remark.
+/// Queries each ready broker. A broker that does not respond gets a remark.
 pub(super) async fn add_health(
     kubernetes: &Kubernetes,
     session: &Session,
@@ -57,7 +58,8 @@ fn warning(finding: &headwater_crds::Finding) -> Finding {
     }
 }
 
-/// Lists each finding once, the worst first. A finding names its pods, unless all `brokers` report it.
+/// Deduplicates findings and sorts them by descending severity. A finding names its pods unless all
+/// `brokers` report it.
 fn merge(answers: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHealthResponse {
     let healthy = answers.iter().all(|(_, health)| health.healthy);
     let mut found: Vec<(Finding, Vec<String>)> = Vec::new();

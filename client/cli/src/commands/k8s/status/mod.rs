@@ -1,6 +1,7 @@
-//! `headwater k8s status`: one screen for whoever is on call.
+//! `headwater k8s status`: a one-screen overview for on-call engineers.
 //!
-//! `gather` asks Kubernetes, `view` sorts the answers by Cluster, `health` asks the brokers, and `text` prints it.
+//! `gather` queries Kubernetes, `view` groups the objects by Cluster, `health` queries the brokers,
+//! and `text` prints the result.
 
 mod gather;
 mod health;
@@ -41,7 +42,6 @@ pub(super) struct Args {
     output: OutputArgs,
 }
 
-/// Runs it.
 pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) -> Outcome {
     let namespace = args.all_namespaces.namespace(kubernetes, session)?;
     let mut clusters = kubernetes.clusters(namespace.as_deref()).await?;
@@ -74,7 +74,7 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     }
 }
 
-/// The status of these Clusters, from Kubernetes and from their brokers.
+/// Collects the status of the Clusters from Kubernetes and from their brokers.
 pub(super) async fn look(
     kubernetes: &Kubernetes,
     session: &Session,

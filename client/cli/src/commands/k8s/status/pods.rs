@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::kubernetes::brokers::{INSTANCE_LABEL, is_ready, state};
 
-/// A broker: its pod, and what the operator knows of it.
+/// A broker's pod, combined with its entry in the Cluster status.
 #[derive(Debug, Serialize)]
 pub(super) struct BrokerView {
     pub(super) pod: String,
@@ -20,12 +20,11 @@ pub(super) struct BrokerView {
     pub(super) node: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) version: Option<String>,
-    /// What Kubernetes says about a pod that is not ready or was started again.
+    /// Messages from Kubernetes about a pod that is not ready or has restarted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) remarks: Vec<String>,
 }
 
-/// A volume claim.
 #[derive(Debug, Serialize)]
 pub(super) struct ClaimView {
     pub(super) claim: String,
@@ -49,7 +48,7 @@ pub(super) fn belongs<K: kube::Resource>(object: &K, cluster: &Cluster) -> bool 
         && instance.is_some_and(|instance| *instance == cluster.name_any())
 }
 
-/// The brokers: of all pods, and those of the status that have none.
+/// Returns one view per pod, plus one for each broker in the status that has no pod.
 pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod]) -> Vec<BrokerView> {
     let known = cluster.status.iter().flat_map(|status| &status.brokers);
     let known: Vec<&BrokerStatus> = known.collect();

@@ -1,4 +1,4 @@
-//! From objects to the screen.
+//! Tests from Kubernetes objects to the rendered status.
 
 use headwater_crds::{Cluster, Topic};
 use jiff::Timestamp;
@@ -13,7 +13,7 @@ use crate::output::Answer;
 const NOW: &str = "2026-01-01T12:00:00Z";
 
 fn parse<T: serde::de::DeserializeOwned>(value: Value) -> T {
-    serde_json::from_value(value).expect("the object is sound")
+    serde_json::from_value(value).expect("the object is valid")
 }
 
 fn conditions(ready: bool, stalled: bool, reason: &str, message: &str) -> Value {

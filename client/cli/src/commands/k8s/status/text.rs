@@ -1,4 +1,4 @@
-//! The screen.
+//! Text output of `headwater k8s status`.
 
 use super::pods::{BrokerView, ClaimView};
 use super::view::{ClusterView, Standing, StatusView, TopicView};
@@ -8,11 +8,11 @@ use crate::output::{Answer, columns, facts};
 use crate::talk::Paint;
 use crate::units::{show_age, show_many};
 
-/// Topics in the table of one Cluster; of more, those that are Ready are only counted.
+/// Maximum rows in a Cluster's Topic table. With more Topics, the Ready ones are only counted.
 const TOPICS_SHOWN_MAX: usize = 20;
-/// Warnings shown of one Cluster.
+/// Maximum warnings shown per Cluster.
 const WARNINGS_SHOWN_MAX: usize = 10;
-/// Characters of a warning's message; `kubectl describe` has the rest.
+/// Maximum length of a warning's message. `kubectl describe` shows the full text.
 const MESSAGE_CHARS_MAX: usize = 200;
 
 impl Answer for StatusView {
@@ -257,7 +257,7 @@ fn warnings(warnings: &[WarningView], paint: Paint) -> String {
     }
 }
 
-/// Text of others in one line, without what would move a terminal's cursor.
+/// Collapses untrusted text to one line and strips control characters.
 fn one_line(text: &str) -> String {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control());
     words

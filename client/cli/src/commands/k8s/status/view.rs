@@ -1,4 +1,4 @@
-//! What is to be known of each Cluster.
+//! The status of each Cluster, built from its Kubernetes objects.
 
 use headwater_crds::{Cluster, Finding, READY, RECONCILING, STALLED, Topic, condition};
 use jiff::Timestamp;
@@ -15,19 +15,18 @@ use crate::kubernetes::lease::Operator;
 use crate::talk::Paint;
 use crate::units::show_many;
 
-/// The whole answer.
+/// The complete output of the command.
 #[derive(Debug, Serialize)]
 pub(crate) struct StatusView {
     pub(super) clusters: Vec<ClusterView>,
-    /// `None` if Leases may not be read.
+    /// `None` if Leases are not readable.
     pub(super) operators: Option<Vec<Operator>>,
-    /// What could not be read, and why.
+    /// One message per failed read, with its cause.
     pub(super) unread: Vec<String>,
     #[serde(skip)]
     pub(super) paint: Paint,
 }
 
-/// One Cluster.
 #[derive(Debug, Serialize)]
 pub(super) struct ClusterView {
     pub(super) namespace: String,
@@ -39,30 +38,29 @@ pub(super) struct ClusterView {
     pub(super) image: Option<String>,
     pub(super) address: Option<String>,
     pub(super) cluster_id: Option<String>,
-    /// How many brokers there shall be.
+    /// Desired number of brokers.
     pub(super) replicas: i32,
-    /// How large each volume shall be.
+    /// Desired size of each volume.
     pub(super) storage_size: String,
     pub(super) brokers: Vec<BrokerView>,
     pub(super) claims: Vec<ClaimView>,
     pub(super) topics: Vec<TopicView>,
     pub(super) warnings: Vec<WarningView>,
-    /// The findings of all brokers that answered.
+    /// The merged findings of all brokers that responded.
     pub(super) health: Option<HealthView>,
-    /// The operator's findings, which join those of the brokers.
+    /// The operator's placement findings, which are merged into `health`.
     #[serde(skip)]
     pub(super) placement: Vec<Finding>,
-    /// Why there are no answers.
+    /// The reason why `health` is `None`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) health_unknown: Option<String>,
 }
 
-/// One Topic.
 #[derive(Debug, Serialize)]
 pub(super) struct TopicView {
     pub(super) namespace: String,
     pub(super) name: String,
-    /// In the cluster.
+    /// The topic's full name in the cluster.
     pub(super) topic: String,
     #[serde(flatten)]
     pub(super) standing: Standing,
@@ -70,16 +68,15 @@ pub(super) struct TopicView {
     pub(super) in_sync_partitions: Option<i32>,
 }
 
-/// How it stands with a resource.
+/// A resource's readiness, derived from its status conditions.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Standing {
-    /// Whether all is as asked, by a status that is about the newest spec.
+    /// True if the status is Ready for the latest generation of the spec.
     pub(super) ready: bool,
-    /// `Ready`, `Reconciling`, `Stalled`, or `Unknown` if the operator has not said.
+    /// `Ready`, `Reconciling`, `Stalled`, or `Unknown` if the status is missing or outdated.
     pub(super) state: &'static str,
     pub(super) reason: String,
     pub(super) message: String,
-    /// Whether it is being deleted.
     pub(super) deleting: bool,
 }
 
@@ -125,7 +122,7 @@ impl Standing {
 }
 
 impl StatusView {
-    /// From what Kubernetes says; the brokers are asked later.
+    /// Builds the view from Kubernetes objects only. Broker health is added later.
     pub(super) fn new(findings: &Findings, now: Timestamp) -> StatusView {
         let clusters = findings.clusters.iter();
         let mut clusters: Vec<_> = clusters
@@ -140,7 +137,7 @@ impl StatusView {
         }
     }
 
-    /// What is not well, one line each; empty if everything is.
+    /// Returns one line per problem. Empty if everything is healthy.
     pub(super) fn amiss(&self) -> Vec<String> {
         let mut amiss = Vec::new();
         for cluster in &self.clusters {
@@ -221,7 +218,7 @@ impl ClusterView {
     }
 }
 
-/// The Topics that name the Cluster; those that are not Ready first.
+/// Returns the Topics that reference the Cluster, those that are not Ready first.
 fn topics(namespace: &str, name: &str, topics: &[Topic]) -> Vec<TopicView> {
     let ours = topics
         .iter()

@@ -1,4 +1,4 @@
-//! Recent warnings about a Cluster and what belongs to it.
+//! Recent warning events of a Cluster and its objects.
 
 use std::time::Duration;
 
@@ -8,26 +8,27 @@ use k8s_openapi::api::core::v1::Event;
 use kube::ResourceExt as _;
 use serde::Serialize;
 
-/// Events that are older tell of another time. Kubernetes keeps them for an hour by default.
+/// Older events are ignored. Kubernetes keeps events for an hour by default.
 const AGE_MAX: Duration = Duration::from_secs(3600);
 
-/// A warning.
 #[derive(Debug, Serialize)]
 pub(super) struct WarningView {
-    /// `Pod/demo-0`.
+    /// Kind and name, such as `Pod/demo-0`.
     pub(super) object: String,
     pub(super) reason: String,
     pub(super) message: String,
-    /// How often it was said.
+    /// Number of occurrences.
     pub(super) count: i32,
     pub(super) last_seen: Timestamp,
     #[serde(skip)]
     pub(super) age: Duration,
 }
 
-/// Those of the last hour about the Cluster, its Topics in its namespace, and everything that is
-/// named after it: StatefulSet, pods, claims, Services. The newest first. What Kubernetes said of the
-/// latter before the Cluster became Ready is over: each start of a broker has such warnings.
+/// Returns the last hour's warnings, newest first. They cover the Cluster, its Topics in the same
+/// namespace, and the objects named after it: StatefulSet, pods, claims and Services.
+///
+/// Warnings about those objects from before the Cluster became Ready are omitted, because every
+/// broker start causes some.
 pub(super) fn warnings(
     cluster: &Cluster,
     topics: &[&str],
@@ -81,13 +82,13 @@ pub(super) fn warnings(
     once(warnings)
 }
 
-/// Since when the Cluster is Ready, if it is.
+/// Returns the time the Cluster became Ready, or `None` if it is not Ready.
 fn ready_since(cluster: &Cluster) -> Option<Timestamp> {
     let ready = condition(&cluster.status.as_ref()?.conditions, READY)?;
     (ready.status == "True").then_some(ready.last_transition_time.0)
 }
 
-/// What several events say of the same object is one warning.
+/// Merges warnings with the same object, reason and message.
 fn once(warnings: Vec<WarningView>) -> Vec<WarningView> {
     let mut told: Vec<WarningView> = Vec::new();
     for warning in warnings {
@@ -103,7 +104,7 @@ fn once(warnings: Vec<WarningView>) -> Vec<WarningView> {
     told
 }
 
-/// Old and new kinds of events say it in different places.
+/// Old and new event APIs store this time in different fields.
 fn last_seen(event: &Event) -> Timestamp {
     let series = event
         .series
