@@ -78,10 +78,7 @@ pub enum BrokerError {
     },
     /// The partition exists, but its log could not be opened.
     #[error("partition {partition} of topic {topic} is offline; GetHealth says why")]
-    PartitionOffline {
-        topic: String,
-        partition: u32,
-    },
+    PartitionOffline { topic: String, partition: u32 },
     /// Another broker leads the partition.
     #[error("partition {partition} of topic {topic} is led by broker {leader}")]
     LedElsewhere {

@@ -169,7 +169,10 @@ impl Metrics {
             ),
             recovery: Recovery::register(ours),
             segments_deleted: ours.add("segments_deleted", "Segments deleted from the local disk"),
-            deleted_bytes: ours.add_bytes("segments_deleted", "Bytes of segments deleted from the local disk"),
+            deleted_bytes: ours.add_bytes(
+                "segments_deleted",
+                "Bytes of segments deleted from the local disk",
+            ),
             topics: ours.add("topics", "Topics in the cluster"),
             partitions: ours.add("partitions", "Partitions with a replica on this broker"),
             leaders: ours.add("leaders", "Partitions that this broker leads"),
@@ -183,8 +186,10 @@ impl Metrics {
             ),
             log_bytes: ours.add_bytes("log", "Bytes of all segments on this broker's disk"),
             segments: ours.add("segments", "Segments on this broker's disk"),
-            disk_free_bytes: ours
-                .add_bytes("disk_free", "Free bytes on the data directory's file system"),
+            disk_free_bytes: ours.add_bytes(
+                "disk_free",
+                "Free bytes on the data directory's file system",
+            ),
             disk_size_bytes: ours
                 .add_bytes("disk_size", "Size of the data directory's file system"),
             storage_full: ours.add(
@@ -196,9 +201,11 @@ impl Metrics {
                 "connections_refused",
                 "Connections rejected because the connection limit was reached",
             ),
-            produce_in_flight_bytes: ours
-                .add_bytes("produce_in_flight", "Bytes of memory reserved for client requests that were received and not \
-                     yet acknowledged"),
+            produce_in_flight_bytes: ours.add_bytes(
+                "produce_in_flight",
+                "Bytes of memory reserved for client requests that were received and not \
+                     yet acknowledged",
+            ),
             fetch_in_flight_bytes: ours.add_bytes(
                 "fetch_in_flight",
                 "Bytes of memory reserved for fetch responses that are not yet sent",
@@ -217,8 +224,10 @@ impl Metrics {
                 "tier_uploaded",
                 "Bytes of segments uploaded to the tier and verified",
             ),
-            tier_read_bytes: ours
-                .add_bytes("tier_read", "Bytes of batches read from the tier for clients"),
+            tier_read_bytes: ours.add_bytes(
+                "tier_read",
+                "Bytes of batches read from the tier for clients",
+            ),
             tier_objects_deleted: ours.add(
                 "tier_objects_deleted",
                 "Unreferenced objects deleted from the tier",
@@ -227,8 +236,10 @@ impl Metrics {
                 "tier_problems",
                 "Tier objects that a verification found missing or altered",
             ),
-            tier_backlog_bytes: ours
-                .add_bytes("tier_backlog", "Bytes of sealed segments that await upload to the tier"),
+            tier_backlog_bytes: ours.add_bytes(
+                "tier_backlog",
+                "Bytes of sealed segments that await upload to the tier",
+            ),
             tier_backlog_segments: ours.add(
                 "tier_backlog_segments",
                 "Sealed segments that await upload to the tier",
@@ -239,10 +250,7 @@ impl Metrics {
                 Gauge::default(),
             ),
             groups: GroupMetrics::register(ours),
-            tier_unreachable: ours.add(
-                "tier_unreachable",
-                "1 while object store requests fail",
-            ),
+            tier_unreachable: ours.add("tier_unreachable", "1 while object store requests fail"),
             tier_cache_bytes: ours.add_bytes(
                 "tier_cache",
                 "Bytes of tier data and metadata cached in memory",

@@ -61,10 +61,7 @@ fn stop_signal() -> io::Result<impl Future<Output = ()>> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     Ok(async move {
         let name = either(&mut terminate, &mut interrupt).await;
-        tracing::info!(
-            signal = name,
-            "stopping; a second signal exits immediately"
-        );
+        tracing::info!(signal = name, "stopping; a second signal exits immediately");
         tokio::spawn(async move {
             let name = either(&mut terminate, &mut interrupt).await;
             tracing::warn!(signal = name, "exiting without a clean shutdown");

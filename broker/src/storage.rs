@@ -161,7 +161,10 @@ impl Storage {
         } else {
             let share = groups_share(self.limits);
             self.groups_bytes.store(share, Ordering::Relaxed);
-            tracing::info!(free_bytes, "the disk has free space again; accepting produce requests");
+            tracing::info!(
+                free_bytes,
+                "the disk has free space again; accepting produce requests"
+            );
         }
     }
 
@@ -404,10 +407,16 @@ mod tests {
         storage.check_space().unwrap();
         assert!(!storage.is_full());
         storage.met_full();
-        assert!(!storage.is_full_for_groups(), "the groups' share is renewed");
+        assert!(
+            !storage.is_full_for_groups(),
+            "the groups' share is renewed"
+        );
 
         storage.make_room_for_groups();
-        assert!(!storage.is_full_for_groups(), "the reserve was released for groups");
+        assert!(
+            !storage.is_full_for_groups(),
+            "the reserve was released for groups"
+        );
         storage.make_room_for_groups();
         assert!(storage.is_full_for_groups(), "the reserve is used up");
     }

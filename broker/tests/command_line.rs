@@ -59,7 +59,10 @@ fn serve(data_dir: &Path, more: &[&str]) -> (Child, impl Iterator<Item = String>
         }
         before.push(line);
     }
-    panic!("the broker exited with {:?} after printing {before:#?}", child.wait());
+    panic!(
+        "the broker exited with {:?} after printing {before:#?}",
+        child.wait()
+    );
 }
 
 #[test]

@@ -139,7 +139,9 @@ impl Client {
         let answer = admin.any().producer_service().produce(request).await;
         let mut acks = admin.answer(answer)?.acks;
         let Some(ack) = acks.pop() else {
-            return Err(Error::protocol("the Produce response has no acknowledgement"));
+            return Err(Error::protocol(
+                "the Produce response has no acknowledgement",
+            ));
         };
         match ack.error {
             Some(error) => Err(error.into()),

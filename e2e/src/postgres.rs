@@ -30,7 +30,8 @@ impl Postgres {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let user = rustix::process::geteuid().is_root().then(|| {
             let (user, group) = (id("-u"), id("-g"));
-            chown(folder.path(), Some(user), Some(group)).expect("root can change a directory's owner");
+            chown(folder.path(), Some(user), Some(group))
+                .expect("root can change a directory's owner");
             (user, group)
         });
         let port = free_port();

@@ -34,11 +34,7 @@ fn there_and_back(path: &Path) {
         .iter()
         .map(|flight| (flight.line, flight.place))
         .collect();
-    assert_eq!(
-        places.len(),
-        source.len(),
-        "lines must be unique"
-    );
+    assert_eq!(places.len(), source.len(), "lines must be unique");
     assert!(
         source.is_sorted_by_key(|flight| flight.timestamp_ms),
         "not sorted by time"

@@ -286,6 +286,9 @@ async fn many_groups_are_measured() {
     broker.restart();
     let known = client.admin().list_groups(None).await.unwrap();
     assert_eq!(known.len(), groups);
-    eprintln!("after a kill, the groups are recovered in {:?}", since.elapsed());
+    eprintln!(
+        "after a kill, the groups are recovered in {:?}",
+        since.elapsed()
+    );
     drop(members);
 }

@@ -23,16 +23,10 @@ pub(crate) enum Ensured {
     /// The object is in the desired state.
     Is(Box<DynamicObject>),
     /// An object with that name has a different owner.
-    Taken {
-        kind: String,
-        name: String,
-    },
+    Taken { kind: String, name: String },
     /// The object belongs to a deleted owner with the same name, and Kubernetes is about to
     /// garbage-collect it.
-    Leaving {
-        kind: String,
-        name: String,
-    },
+    Leaving { kind: String, name: String },
 }
 
 /// Applies a child resource. The operator owns the fields in `child` and leaves all others

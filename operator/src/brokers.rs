@@ -204,7 +204,10 @@ impl Tonic {
     fn connection(&self, at: &BrokerEndpoint) -> Result<Connection, BrokerError> {
         let secret = format!("Bearer {}", at.secret).parse();
         let secret = secret.map_err(|_| {
-            BrokerError::Unreachable(format!("{}: the secret is not a valid header value", at.address))
+            BrokerError::Unreachable(format!(
+                "{}: the secret is not a valid header value",
+                at.address
+            ))
         })?;
         Ok(InterceptedService::new(
             self.channel(&at.address)?,

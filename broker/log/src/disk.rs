@@ -59,10 +59,7 @@ pub struct DiskSpace {
 }
 
 /// An open file. Positions are byte offsets from its start.
-#[expect(
-    clippy::len_without_is_empty,
-    reason = "no caller needs `is_empty`"
-)]
+#[expect(clippy::len_without_is_empty, reason = "no caller needs `is_empty`")]
 pub trait DiskFile: Send + Sync + 'static {
     /// Reads up to `buf.len()` bytes: fewer only at the end of the file, and 0 past it.
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;

@@ -22,9 +22,7 @@ pub enum FrameError {
     Magic,
     /// The frame was written by a newer release.
     #[error("version {got} is not supported (expected {VERSION}): use a newer release")]
-    Version {
-        got: u32,
-    },
+    Version { got: u32 },
     /// The frame is truncated or has trailing bytes.
     #[error("payload has {got} bytes, expected {expected}")]
     Length {

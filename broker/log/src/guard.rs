@@ -300,7 +300,11 @@ mod tests {
         assert_eq!((guard.state(), free(&disk)), (Full, LIMITS.reserve_bytes));
         assert_eq!(guard.release_reserve().unwrap(), 0);
         assert_eq!(guard.check().unwrap(), Full);
-        assert_eq!(guard.reserve_held_bytes(), 0, "there is no space for the reserve yet");
+        assert_eq!(
+            guard.reserve_held_bytes(),
+            0,
+            "there is no space for the reserve yet"
+        );
 
         file.truncate(70 * 4096).unwrap();
         assert_eq!(
@@ -367,7 +371,13 @@ mod tests {
         disk.inject(Fault::once(SimOp::Truncate).on_path(RESERVE_FILE));
         let error = guard.release_reserve().unwrap_err();
         assert!(
-            matches!(error, LogError::Io { action: "truncate", .. }),
+            matches!(
+                error,
+                LogError::Io {
+                    action: "truncate",
+                    ..
+                }
+            ),
             "{error}"
         );
     }

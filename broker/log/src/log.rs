@@ -179,7 +179,11 @@ impl Log {
 
     /// Allows appends under `epoch`. Call this after its job has run.
     pub fn epoch_begun(&mut self, epoch: LeaderEpoch) {
-        assert_eq!(self.epochs.last(), Some(epoch), "another epoch has started in the meantime");
+        assert_eq!(
+            self.epochs.last(),
+            Some(epoch),
+            "another epoch has started in the meantime"
+        );
         self.begun = Some(epoch);
     }
 

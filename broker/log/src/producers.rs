@@ -37,9 +37,7 @@ pub enum ProducerCheck {
         got: i32,
     },
     /// The same producer has already written with a newer epoch.
-    Fenced {
-        current_epoch: i16,
-    },
+    Fenced { current_epoch: i16 },
     /// The producer is unknown to this partition, and the sequence is not 0.
     Unknown {
         /// Whether its state may have expired: a producer with this or a higher id has expired

@@ -42,7 +42,10 @@ impl Segment {
         size_bytes: u64,
         index: Option<SegmentIndex>,
     ) -> Segment {
-        assert!(base_offset <= end_offset, "a segment must not end before its base offset");
+        assert!(
+            base_offset <= end_offset,
+            "a segment must not end before its base offset"
+        );
         Segment {
             key,
             base_offset,

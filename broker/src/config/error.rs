@@ -24,9 +24,7 @@ pub enum ConfigError {
     },
     /// A `HEADWATER_*` variable whose value is not valid Unicode.
     #[error("variable {variable} is not Unicode; write the value in a configuration file")]
-    NotUnicode {
-        variable: String,
-    },
+    NotUnicode { variable: String },
     /// An unknown setting name.
     #[error(
         "{origin}{}is not a setting; did you mean {nearest}? \

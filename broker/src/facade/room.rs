@@ -48,7 +48,11 @@ mod tests {
         assert_eq!(remedy(waits(0)), REMEDY);
         check(
             waits((40 << 20) + 1),
-            &["41 MiB await upload to the tier", "TIER_UNAVAILABLE", REMEDY],
+            &[
+                "41 MiB await upload to the tier",
+                "TIER_UNAVAILABLE",
+                REMEDY,
+            ],
         );
         check(Some(TierRoom::Shared), &["after tier.gc_grace", REMEDY]);
     }

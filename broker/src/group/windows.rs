@@ -89,7 +89,10 @@ impl Windows {
         }
         let mut findings = Vec::new();
         for (key, look) in looks {
-            let group = self.groups.get_mut(key).expect("the group was just sampled");
+            let group = self
+                .groups
+                .get_mut(key)
+                .expect("the group was just sampled");
             findings.extend(group.judge(key, look));
             group.epoch_before = look.epoch;
             for (partition, place) in &look.places {
@@ -158,10 +161,7 @@ impl Group {
             FindingReason::GroupStuck => {
                 format!("has committed nothing after offset {offset} for {minutes} minutes")
             }
-            _ => format!(
-                "has been falling behind for {} minutes",
-                2 * minutes
-            ),
+            _ => format!("has been falling behind for {} minutes", 2 * minutes),
         };
         let message = format!("{what} in {name}, where the lag is {lag} records");
         Some(Finding::new(reason, key.as_str(), message))

@@ -102,7 +102,9 @@ impl ConsumerService for Service {
         &self,
         _: Request<Streaming<v1::ConsumeRequest>>,
     ) -> Result<Response<Self::ConsumeStream>, Status> {
-        Err(Status::unimplemented("Consume is served by a separate route"))
+        Err(Status::unimplemented(
+            "Consume is served by a separate route",
+        ))
     }
 }
 

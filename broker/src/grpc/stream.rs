@@ -330,7 +330,10 @@ impl Reader {
 
     fn partition(&mut self, name: &(String, i32)) -> Result<Route, BrokerError> {
         let revision = self.broker.topology();
-        let lane = self.lanes.get_mut(name).expect("assign_position has created the entry");
+        let lane = self
+            .lanes
+            .get_mut(name)
+            .expect("assign_position has created the entry");
         if let Some((cached, partition)) = &lane.partition
             && *cached == revision
         {

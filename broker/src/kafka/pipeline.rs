@@ -68,7 +68,10 @@ impl Pipelines {
             return;
         };
         let key = self.key(topic, response.index, producer);
-        let pipeline = self.pipelines.get_mut(&key).expect("the batch was registered");
+        let pipeline = self
+            .pipelines
+            .get_mut(&key)
+            .expect("the batch was registered");
         let is_gap = response.error_code == i16::from(ErrorCode::OutOfOrderSequenceNumber);
         if is_gap && pipeline.follows_rejection(producer.base_sequence) {
             response.error_code = ErrorCode::NotEnoughReplicas.into();

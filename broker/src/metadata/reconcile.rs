@@ -351,8 +351,7 @@ impl Reconciler {
             });
         }
         if report.start_lost {
-            let message =
-                "the recorded log start could not be read; deleted records may reappear";
+            let message = "the recorded log start could not be read; deleted records may reappear";
             self.findings
                 .add(find(FindingReason::LogStartLost, message.to_owned()));
         }

@@ -46,7 +46,10 @@ impl ClusterMetrics {
                 "1 while this broker knows the leader of the metadata quorum",
             ),
             quorum_voters: ours.add("quorum_voters", "Voters in the metadata quorum"),
-            quorum_term: ours.add("quorum_term", "Raft term of the metadata quorum; each election increases it"),
+            quorum_term: ours.add(
+                "quorum_term",
+                "Raft term of the metadata quorum; each election increases it",
+            ),
         }
     }
 

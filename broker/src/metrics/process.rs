@@ -17,13 +17,19 @@ impl Collector for ProcessCollector {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
         if let Some(seconds) = cpu_seconds() {
             let metric = ConstCounter::new(seconds);
-            let (name, help) = ("process_cpu", "User and system CPU time of the broker process");
+            let (name, help) = (
+                "process_cpu",
+                "User and system CPU time of the broker process",
+            );
             let unit = Some(&Unit::Seconds);
             metric.encode(encoder.encode_descriptor(name, help, unit, metric.metric_type())?)?;
         }
         if let Some(bytes) = resident_bytes() {
             let metric = ConstGauge::new(bytes);
-            let (name, help) = ("process_resident_memory", "Resident memory of the broker process");
+            let (name, help) = (
+                "process_resident_memory",
+                "Resident memory of the broker process",
+            );
             let unit = Some(&Unit::Bytes);
             metric.encode(encoder.encode_descriptor(name, help, unit, metric.metric_type())?)?;
         }

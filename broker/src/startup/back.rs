@@ -26,10 +26,7 @@ pub(super) async fn run(
             _ = look.tick() => {}
         }
         if let Some(retired) = metadata.retired() {
-            tracing::warn!(
-                reason = retired,
-                "this broker is no longer needed; stop it"
-            );
+            tracing::warn!(reason = retired, "this broker is no longer needed; stop it");
             readiness.send_replace(Readiness::NotReady(retired));
             return;
         }

@@ -15,8 +15,10 @@ pub(super) fn add_findings(
         findings.add(Finding::new(
             FindingReason::WasPoisoned,
             node_name,
-            format!("an fsync failed in an earlier run ({reason}); the log was read again from the \
-                 disk"),
+            format!(
+                "an fsync failed in an earlier run ({reason}); the log was read again from the \
+                 disk"
+            ),
         ));
     }
     if report.cut_nonzero_bytes > 0 || report.mark_slot_lost {

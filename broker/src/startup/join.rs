@@ -111,7 +111,9 @@ async fn ask(
         };
         let mut service = QuorumServiceClient::new(channel);
         let asked = tokio::time::timeout(JOIN_TIMEOUT, service.join(request)).await;
-        match asked.unwrap_or_else(|_| Err(Status::deadline_exceeded("the broker does not respond"))) {
+        match asked
+            .unwrap_or_else(|_| Err(Status::deadline_exceeded("the broker does not respond")))
+        {
             Ok(response) => return Ok(Some(response.into_inner())),
             Err(status) if may_answer_later(&status) => {
                 tracing::info!(
@@ -127,7 +129,10 @@ async fn ask(
                 let reason = status.message();
                 tracing::warn!(address, reason, "the address belongs to another cluster");
             }
-            Err(status) => bail!("the broker at {address} rejected the join request: {}", status.message()),
+            Err(status) => bail!(
+                "the broker at {address} rejected the join request: {}",
+                status.message()
+            ),
         }
     }
     Ok(None)

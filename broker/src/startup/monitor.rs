@@ -119,7 +119,9 @@ async fn propose(metadata: &MetadataHandle, command: Command) {
         Command::SetImpairment {
             impairment: Some(cause),
             ..
-        } => tracing::warn!(%cause, "this broker is impaired; other brokers take over its leaderships where possible"),
+        } => {
+            tracing::warn!(%cause, "this broker is impaired; other brokers take over its leaderships where possible")
+        }
         Command::SetImpairment { .. } => tracing::info!("this broker may lead again"),
         _ => tracing::info!("this broker leads its preferred partitions again"),
     }

@@ -213,7 +213,8 @@ impl Identified {
             Admission::Join(members) => {
                 let peers = base.peers.clone();
                 let peers = peers.context("to join a cluster, set internal.secret_file")?;
-                base.process.waits("waiting for one of the brokers in the join setting");
+                base.process
+                    .waits("waiting for one of the brokers in the join setting");
                 join::join(&base.settings, &base.listeners, &peers, &members, directory).await?
             }
         };

@@ -130,7 +130,11 @@ mod tests {
             disk.inject(fault);
             assert!(confirm(2).is_err());
             assert_eq!(storage.has_failed(), is_final);
-            assert_eq!(confirm(3).is_err(), is_final, "a failed sync is not retried");
+            assert_eq!(
+                confirm(3).is_err(),
+                is_final,
+                "a failed sync is not retried"
+            );
         }
     }
 }

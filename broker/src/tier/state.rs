@@ -136,7 +136,10 @@ impl TierState {
         if let Some(why) = &unusable
             && inner.facts.unusable.is_none()
         {
-            tracing::error!(why, "the object store is unusable; nothing is written to the tier");
+            tracing::error!(
+                why,
+                "the object store is unusable; nothing is written to the tier"
+            );
         }
         inner.facts.unusable = unusable;
         inner.is_doubted &= result.is_err();
@@ -193,7 +196,9 @@ impl TierState {
                 "another cluster was restored from this cluster's objects; nothing is deleted \
                  from the tier"
             ),
-            (Some(_), None) => tracing::info!("all holds on the tier's objects are released; deletion resumes"),
+            (Some(_), None) => {
+                tracing::info!("all holds on the tier's objects are released; deletion resumes")
+            }
             _ => {}
         }
         facts.holds = holds;

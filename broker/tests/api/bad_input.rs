@@ -424,7 +424,11 @@ async fn topics_that_cannot_be_are_refused_with_the_field() {
         .list_topics(v1::ListTopicsRequest::default())
         .await
         .unwrap();
-    assert_eq!(topics.into_inner().topics.len(), 1, "no other topic was created");
+    assert_eq!(
+        topics.into_inner().topics.len(),
+        1,
+        "no other topic was created"
+    );
 }
 
 #[tokio::test]

@@ -400,7 +400,11 @@ async fn an_opened_batch_that_nobody_takes_holds_memory_and_one_at_a_time_goes_b
     assert_eq!(harness.values("small", 0).await, ["a"]);
     // The third waits only until the stalled holder of the slot times out.
     let turn = tokio::time::timeout(BEYOND_TAKEN_MAX * 2, third.next()).await;
-    let message = turn.expect("the third reader gets the overdraft slot").unwrap().unwrap().message;
+    let message = turn
+        .expect("the third reader gets the overdraft slot")
+        .unwrap()
+        .unwrap()
+        .message;
     let Some(Message::Data(data)) = message else {
         panic!("data, not {message:?}");
     };

@@ -65,7 +65,10 @@ impl Member {
     /// Receives and applies the next message; `None` at the end of the stream.
     async fn hear(&mut self) -> Option<Result<Message, Status>> {
         let heard = timeout(Duration::from_secs(20), self.hear.next());
-        let message = match heard.await.expect("timed out waiting for a message from the broker")? {
+        let message = match heard
+            .await
+            .expect("timed out waiting for a message from the broker")?
+        {
             Ok(response) => response.message.unwrap(),
             Err(status) => return Some(Err(status)),
         };
@@ -96,7 +99,10 @@ impl Member {
 
     pub(super) async fn hear_until(&mut self, is_there: impl Fn(&Member) -> bool) {
         while !is_there(self) {
-            self.hear().await.expect("the stream is still open").unwrap();
+            self.hear()
+                .await
+                .expect("the stream is still open")
+                .unwrap();
         }
     }
 

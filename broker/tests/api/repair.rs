@@ -120,7 +120,11 @@ async fn a_leader_whose_log_does_not_open_gives_way_and_returns_after_a_restart(
     fs::write(&topics, "").unwrap();
     brokers[1].create("t", 1).await;
     let broken = own(&brokers[0]);
-    assert_eq!(partition(&brokers[1]).replicas[0], broken, "it is the preferred leader");
+    assert_eq!(
+        partition(&brokers[1]).replicas[0],
+        broken,
+        "it is the preferred leader"
+    );
     for broker in &brokers {
         wait(broker, "t", |partition| partition.offline == [broken]).await;
         broker.broker.metadata().carried_out().await;

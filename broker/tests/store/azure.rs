@@ -98,7 +98,11 @@ async fn a_deleted_topic_goes_from_an_account_that_lists_folders_as_blobs() {
     assert_eq!(server.blobs(), before - 30);
     let topics = bucket::topics(&*store, CLUSTER).await.unwrap();
     let topics: Vec<Uuid> = topics.into_iter().map(|(id, _)| id).collect();
-    assert_eq!(topics, [Uuid::from_u128(3)], "an empty directory is not a topic");
+    assert_eq!(
+        topics,
+        [Uuid::from_u128(3)],
+        "an empty directory is not a topic"
+    );
 }
 
 #[tokio::test]

@@ -71,12 +71,17 @@ impl Tier {
             if entry.start > manifest.end {
                 // Everything earlier is below the log start, so the tier resumes after a gap that
                 // no reader can reach.
-                assert!(entry.start <= job.log_start, "a gap in the tier must be below the log start");
+                assert!(
+                    entry.start <= job.log_start,
+                    "a gap in the tier must be below the log start"
+                );
                 manifest.advance(entry.start);
             }
             manifest.push(*entry, epochs);
             if manifest.entries.len() >= self.page_entries() {
-                let page = pages.next().expect("each page needs at least one new segment");
+                let page = pages
+                    .next()
+                    .expect("each page needs at least one new segment");
                 self.seal_page(&mut manifest, job, page).await?;
             }
         }

@@ -25,10 +25,7 @@ pub enum TierError {
     /// A manifest or page is missing or fails verification, so the objects that it references
     /// cannot be found.
     #[error("object {object} {detail}")]
-    Damaged {
-        object: String,
-        detail: String,
-    },
+    Damaged { object: String, detail: String },
     /// The offset is not in the tier.
     #[error("offset {asked} is outside the tier's range {start}..{end}")]
     NotInTier {
@@ -40,18 +37,13 @@ pub enum TierError {
     },
     /// An object read back differs from what was written, so it is not used.
     #[error("object {object} was written and reads back differently: {detail}")]
-    Unverified {
-        object: String,
-        detail: String,
-    },
+    Unverified { object: String, detail: String },
     /// The local segment is unreadable or damaged, so it is not uploaded.
     #[error("local segment: {0}")]
     Local(#[from] LogError),
     /// A deletion was delayed so long that its safety checks may be stale.
     #[error("the deletion was delayed for {held_up_ms} ms and was aborted")]
-    HeldUp {
-        held_up_ms: u64,
-    },
+    HeldUp { held_up_ms: u64 },
     /// Another cluster has adopted this cluster's objects.
     #[error("the objects of this cluster were adopted by cluster {by}; the tier is read only")]
     Fenced {
@@ -59,25 +51,22 @@ pub enum TierError {
         by: String,
     },
     /// Another process of this cluster has taken ownership of the objects.
-    #[error("another process of this cluster has taken ownership of its objects; the tier is read \
-         only")]
+    #[error(
+        "another process of this cluster has taken ownership of its objects; the tier is read \
+         only"
+    )]
     Superseded,
     /// The quorum has not recently confirmed this broker's leaderships, so another leader may have
     /// replaced its heads.
     #[error("the quorum has not confirmed this broker's leaderships for {unconfirmed_ms} ms")]
-    Unconfirmed {
-        unconfirmed_ms: u64,
-    },
+    Unconfirmed { unconfirmed_ms: u64 },
     /// A process has taken ownership, but the local metadata cannot yet tell whether it belongs to
     /// this cluster's history.
     #[error(
         "broker {broker} has taken ownership of the objects under epoch {epoch}, which this \
          broker's metadata has not reached yet"
     )]
-    UnknownOwner {
-        broker: u32,
-        epoch: u64,
-    },
+    UnknownOwner { broker: u32, epoch: u64 },
     /// Another cluster was restored from this cluster's objects and holds them.
     #[error("the objects of this cluster are held by cluster {by}; nothing is deleted")]
     Held {

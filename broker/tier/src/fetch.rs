@@ -214,9 +214,12 @@ impl Object<'_> {
             if window.len() < BatchHeader::SIZE_BYTES {
                 window = self.bytes(position, CHUNK_BYTES as usize).await?;
             }
-            let header = self
-                .header(&window, offset)
-                .ok_or_else(|| self.loss(offset..self.next_place(offset), "has an invalid batch header"))?;
+            let header = self.header(&window, offset).ok_or_else(|| {
+                self.loss(
+                    offset..self.next_place(offset),
+                    "has an invalid batch header",
+                )
+            })?;
             if header.end_offset() > from {
                 break header;
             }

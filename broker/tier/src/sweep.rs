@@ -199,7 +199,8 @@ impl Tier {
         self.store().delete(&key).await?;
         let undated = || TierError::Damaged {
             object: key.clone(),
-            detail: "has no modification time, so the age of objects cannot be determined".to_owned(),
+            detail: "has no modification time, so the age of objects cannot be determined"
+                .to_owned(),
         };
         meta?.modified_ms.ok_or_else(undated)
     }

@@ -334,7 +334,9 @@ impl Consumer {
                     self.add(added);
                     self.streams.restart();
                 }
-                Err(error) => tracing::debug!(%error, topic = %known.name, "cannot refresh the topic's partitions"),
+                Err(error) => {
+                    tracing::debug!(%error, topic = %known.name, "cannot refresh the topic's partitions")
+                }
             }
         }
         Ok(())

@@ -324,7 +324,9 @@ mod tests {
     fn a_cut_batch_is_an_error_and_not_a_gap() {
         let whole = batch(0, 3);
         let cut = whole.slice(..whole.len() - 1);
-        let error = reading(0, None).new_records(cut, 0).expect_err("the batch is truncated");
+        let error = reading(0, None)
+            .new_records(cut, 0)
+            .expect_err("the batch is truncated");
         assert!(matches!(error, Error::Unreadable { .. }), "{error:?}");
     }
 

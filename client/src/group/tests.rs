@@ -202,7 +202,10 @@ async fn a_member_leaves_if_the_application_takes_nothing_and_comes_back_with_it
     next(&mut member);
     let later = Instant::now() + 6 * MINUTE;
     let said = member.say(later);
-    assert!(matches!(said.last().unwrap().message, Some(RequestMessage::Leave(_))));
+    assert!(matches!(
+        said.last().unwrap().message,
+        Some(RequestMessage::Leave(_))
+    ));
     assert!(!member.wants_stream());
     assert_eq!(next(&mut member), Some(GroupEvent::Lost(partitions(&[0]))));
     assert!(member.wants_stream());
@@ -279,7 +282,10 @@ async fn where_the_group_begins_at_another_leader_is_committed_at_once() {
     hear(&mut member, led_elsewhere(1, 0, Some(41)));
     assert_eq!(orders(&mut member), ["2: from Offset(41)"]);
     arrive(&mut member, 1, batch(41));
-    assert!(member.has_room(), "a batch from the previous reader is dropped");
+    assert!(
+        member.has_room(),
+        "a batch from the previous reader is dropped"
+    );
 }
 
 #[tokio::test]

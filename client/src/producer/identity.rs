@@ -89,7 +89,10 @@ mod tests {
         assert!(follows((1, 4), 1, (1, 3)));
         assert!(follows((2, 0), 1, (1, i16::MAX)));
         assert!(!follows((1, 5), 1, (1, 3)), "another producer has epoch 4");
-        assert!(!follows((2, 1), 1, (1, i16::MAX)), "another producer has epoch 0");
+        assert!(
+            !follows((2, 1), 1, (1, i16::MAX)),
+            "another producer has epoch 0"
+        );
         assert!(follows((1, 5), 2, (1, 3)), "a response was lost");
         assert!(follows((1, 4), 2, (1, 3)), "a request was lost");
         assert!(!follows((1, 6), 2, (1, 3)));

@@ -430,7 +430,10 @@ impl Lane {
             let sent = &mut self.in_flight[index];
             if let Some(producer) = producer.filter(|it| sent.batch.header().producer != Some(*it))
             {
-                assert!(!sent.maybe_stored, "a batch that may be stored is never changed");
+                assert!(
+                    !sent.maybe_stored,
+                    "a batch that may be stored is never changed"
+                );
                 sent.batch = sent.batch.produced_by(producer);
             }
             sequence = sequence_behind(sequence, &sent.batch);

@@ -125,10 +125,7 @@ fn what_hangs_on_an_unanswered_batch_is_in_doubt_with_it() {
     );
     resolved.clear();
     lane.answered(0, v1::PartitionAck::default(), late, &mut resolved);
-    assert!(
-        resolved.is_empty(),
-        "a late response changes nothing"
-    );
+    assert!(resolved.is_empty(), "a late response changes nothing");
 }
 
 #[test]

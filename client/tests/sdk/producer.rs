@@ -273,8 +273,10 @@ async fn no_more_batches_are_on_their_way_than_the_leader_remembers() {
     fake.hold_acks(true);
     let producer = fake.client().producer(one_by_one()).expect("valid");
     let deliveries = send_all(&producer, &names(100)).await;
-    fake.until("the in-flight limit is reached", |state| state.arrivals.len() >= 16)
-        .await;
+    fake.until("the in-flight limit is reached", |state| {
+        state.arrivals.len() >= 16
+    })
+    .await;
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert_eq!(fake.state().arrivals.len(), 16);
     fake.hold_acks(false);

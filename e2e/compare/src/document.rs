@@ -119,7 +119,9 @@ impl Results {
 
     /// Returns the document with its generated part replaced.
     fn put_into(&self, document: &str) -> Result<String> {
-        let (head, rest) = document.split_once(BEGIN).context("the document has no start marker for the results")?;
+        let (head, rest) = document
+            .split_once(BEGIN)
+            .context("the document has no start marker for the results")?;
         let (_, tail) = rest
             .split_once(END)
             .context("the document has no end marker for the results")?;
@@ -234,7 +236,9 @@ impl Results {
         }
         let runs = match measured.runs {
             1 => "One run".to_owned(),
-            runs => format!("Medians of {runs} interleaved runs, with minimum and maximum in parentheses"),
+            runs => format!(
+                "Medians of {runs} interleaved runs, with minimum and maximum in parentheses"
+            ),
         };
         text += &format!("\n{}\n", wrap(&format!("{runs}. {}", measured.conditions)));
         text

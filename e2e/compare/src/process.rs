@@ -180,7 +180,10 @@ pub(crate) fn until_it_serves(
 pub(crate) fn end(process: &mut Process, kill: bool) -> Result<()> {
     match kill {
         true => drop(process.kill()),
-        false => ensure!(process.stop(PATIENCE).is_some(), "a server did not stop in time"),
+        false => ensure!(
+            process.stop(PATIENCE).is_some(),
+            "a server did not stop in time"
+        ),
     }
     Ok(())
 }

@@ -9,9 +9,7 @@ use kube::api::ListParams;
 use super::{Kubernetes, NAMESPACE, Object};
 
 pub fn uid<K: Object>(object: &K) -> String {
-    object
-        .uid()
-        .expect("every resource has a UID")
+    object.uid().expect("every resource has a UID")
 }
 
 impl Kubernetes {

@@ -129,11 +129,7 @@ async fn kept(cluster: &Cluster, client: &Client, promises: Promises, began: &[I
     }
     let wrong = promises.faults(&read);
     let first = &wrong[..wrong.len().min(10)];
-    assert!(
-        wrong.is_empty(),
-        "{} violations: {first:#?}",
-        wrong.len()
-    );
+    assert!(wrong.is_empty(), "{} violations: {first:#?}", wrong.len());
     assert!(
         100 * began.len() < promises.acked_count(),
         "there was hardly any load"

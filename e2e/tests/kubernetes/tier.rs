@@ -67,10 +67,13 @@ async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
 async fn says_that_its_tier_is_away(kube: &Kubernetes) {
     let start = Instant::now();
     let finding = kube
-        .eventually("the Cluster reports that its tier is unavailable", async || {
-            let cluster: Cluster = kube.get(NAMESPACE, "tiered").await;
-            cluster.status?.findings.into_iter().next()
-        })
+        .eventually(
+            "the Cluster reports that its tier is unavailable",
+            async || {
+                let cluster: Cluster = kube.get(NAMESPACE, "tiered").await;
+                cluster.status?.findings.into_iter().next()
+            },
+        )
         .await;
     eprintln!("after {:.1?}: {finding:#?}", start.elapsed());
     assert_eq!(finding.reason, "TIER_UNAVAILABLE");

@@ -119,10 +119,7 @@ async fn post(client: &Client, url: &str, id: &str, body: &Value) {
             .body(body.to_string());
         match request.send().await.map(|answer| answer.status()) {
             Ok(StatusCode::ACCEPTED) => return,
-            Ok(status) => assert!(
-                status.is_server_error(),
-                "{body} got status {status}"
-            ),
+            Ok(status) => assert!(status.is_server_error(), "{body} got status {status}"),
             Err(_away) => tokio::time::sleep(PAUSE).await,
         }
     }

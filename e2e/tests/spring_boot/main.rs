@@ -71,7 +71,9 @@ async fn kill_under_load(database: Database, brokers: usize) {
         shop.wait_until_processed(&accepted).await;
         (accepted, posted)
     };
-    let (accepted, posted) = tokio::time::timeout(PATIENCE, work).await.expect("the run finishes in time");
+    let (accepted, posted) = tokio::time::timeout(PATIENCE, work)
+        .await
+        .expect("the run finishes in time");
     eprintln!(
         "{orders} orders posted in {posted:?} with {kills} kills, all processed after {:?}",
         start.elapsed()

@@ -54,7 +54,10 @@ fn what_is_in_credentials_is_not_logged() {
     for (url, files) in cases {
         let credentials = Credentials::of(files);
         let log = log_of(url, credentials.path());
-        assert!(log.contains("the tier's object store is unavailable"), "{url}: {log}");
+        assert!(
+            log.contains("the tier's object store is unavailable"),
+            "{url}: {log}"
+        );
         assert!(!log.contains(SECRET), "{url}: {log}");
     }
 }

@@ -26,7 +26,8 @@ pub(super) async fn ensure_all(
     }
     let replacing = Verdict::Reconciling {
         reason: Reason::ResizingClaim,
-        message: "replacing the StatefulSet to apply the storage change; the pods keep running".to_owned(),
+        message: "replacing the StatefulSet to apply the storage change; the pods keep running"
+            .to_owned(),
     };
     if let Some(set) = &found.stateful_set
         && claims::is_another_template(set, claim_size, cluster.spec.storage.class_name.as_deref())

@@ -22,9 +22,7 @@ pub(super) enum Step {
         capacity: String,
     },
     /// The claim requests the desired size, but the volume has not been expanded yet.
-    Growing {
-        capacity: String,
-    },
+    Growing { capacity: String },
     /// The claim requests the desired size, but the storage driver has failed to expand the volume.
     Infeasible {
         capacity: String,
@@ -32,9 +30,7 @@ pub(super) enum Step {
         why: String,
     },
     /// Both the claim's request and the volume are larger than the desired size.
-    Larger {
-        capacity: String,
-    },
+    Larger { capacity: String },
 }
 
 /// Compares a claim with the desired size. `template` is the previously desired size.

@@ -103,13 +103,16 @@ pub(super) async fn identified(
                 Ok(id) => {
                     let formed = json!({"formed": "true"});
                     remember(context, cluster, version, formed).await?;
-                    let note = format!("formed cluster {cluster_id} with broker {id} as its first voter");
+                    let note =
+                        format!("formed cluster {cluster_id} with broker {id} as its first voter");
                     events::normal(context, cluster, "ClusterFormed", note).await;
                     forming(format!("cluster {cluster_id} is formed and starting"))
                 }
                 Err(error @ BrokerError::Refused { .. }) => Ok(Some(Verdict::Stalled {
                     reason: Reason::StorageLost,
-                    message: format!("the broker rejected the request to form cluster {cluster_id}: {error}"),
+                    message: format!(
+                        "the broker rejected the request to form cluster {cluster_id}: {error}"
+                    ),
                 })),
                 Err(error) => forming(format!(
                     "cluster {cluster_id} cannot be formed yet: {error}"

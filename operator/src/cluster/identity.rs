@@ -31,9 +31,7 @@ pub(super) enum Step {
         storage_id: String,
     },
     /// Store the disk's cluster ID in the Secret and mark it as formed.
-    Remember {
-        cluster_id: String,
-    },
+    Remember { cluster_id: String },
     /// Manual intervention is required.
     Stop(Verdict),
 }

@@ -87,9 +87,10 @@ pub(super) fn obstacle(slot: &Slot) -> Option<Verdict> {
             BrokerState::Draining => {
                 waits(Reason::BrokerNotReady, format!("pod {name} is stopping"))
             }
-            BrokerState::Opening | BrokerState::Unspecified => {
-                waits(Reason::BrokerNotReady, format!("pod {name} is opening its log"))
-            }
+            BrokerState::Opening | BrokerState::Unspecified => waits(
+                Reason::BrokerNotReady,
+                format!("pod {name} is opening its log"),
+            ),
         },
         (None, Some(error)) => waits(
             Reason::BrokerNotReady,

@@ -73,7 +73,8 @@ async fn remove(
     };
     let status = topic.status.as_ref();
     let Some(id) = status.and_then(|status| status.topic_id.clone()) else {
-        let note = format!("this resource was never bound to a topic; {name} is retained if it exists");
+        let note =
+            format!("this resource was never bound to a topic; {name} is retained if it exists");
         return Ok(("TopicRetained", note));
     };
     Ok(

@@ -87,7 +87,8 @@ mod tests {
             Ok(assignment)
         );
         assert_eq!(bytes.split_to(2)[..], [0, 0]);
-        let read = reference::ConsumerProtocolAssignment::decode(&mut bytes, 0).expect("it decodes");
+        let read =
+            reference::ConsumerProtocolAssignment::decode(&mut bytes, 0).expect("it decodes");
         assert_eq!(read.assigned_partitions[0].partitions, [1, 4]);
     }
 }

@@ -8,16 +8,10 @@ use crate::ApiKey;
 pub enum RequestError {
     /// An unsupported API. Clients learn the supported ones from the `ApiVersions` response.
     #[error("API {key} (version {version}) is not supported")]
-    UnknownApi {
-        key: i16,
-        version: i16,
-    },
+    UnknownApi { key: i16, version: i16 },
     /// An unsupported version of a supported API.
     #[error("{api:?} is supported in versions {} to {}, not in {version}", .api.versions().start(), .api.versions().end())]
-    UnsupportedVersion {
-        api: ApiKey,
-        version: i16,
-    },
+    UnsupportedVersion { api: ApiKey, version: i16 },
     /// The request header is malformed.
     #[error("request header: {0}")]
     Header(CodecError),

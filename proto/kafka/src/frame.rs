@@ -22,12 +22,12 @@ pub enum FrameError {
     },
     /// The length is negative, or shorter than a request header.
     #[error("invalid request length {length}")]
-    TooShort {
-        length: i32,
-    },
+    TooShort { length: i32 },
     /// The client started a TLS handshake.
-    #[error("the client speaks TLS, but this port is plaintext Kafka: set \
-         security.protocol=PLAINTEXT in the client")]
+    #[error(
+        "the client speaks TLS, but this port is plaintext Kafka: set \
+         security.protocol=PLAINTEXT in the client"
+    )]
     Tls,
     /// The client speaks HTTP/2, as gRPC does.
     #[error("the client speaks HTTP/2 or gRPC, this port is for Kafka clients")]

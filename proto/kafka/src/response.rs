@@ -17,7 +17,10 @@ impl Response {
     /// If the response belongs to a different API than the request.
     pub fn write(mut self, to: &RequestHeader) -> Result<Vec<Bytes>, CodecError> {
         let (api, body) = self.body();
-        assert_eq!(api, to.api, "a response must have the same API as its request");
+        assert_eq!(
+            api, to.api,
+            "a response must have the same API as its request"
+        );
         // A client that requests an unknown `ApiVersions` version decodes the response as the
         // oldest one.
         let version = match api.versions().contains(&to.version) {

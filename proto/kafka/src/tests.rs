@@ -120,8 +120,8 @@ fn fetched_batches_are_parts_of_the_answer_and_not_copied() {
 
 #[test]
 fn a_client_that_is_too_new_learns_the_versions_that_are_served() {
-    let (header, request) =
-        Request::read(frame(ApiKey::ApiVersions, 9, b"whatever is new")).expect("the request is accepted");
+    let (header, request) = Request::read(frame(ApiKey::ApiVersions, 9, b"whatever is new"))
+        .expect("the request is accepted");
     assert_eq!(request, Request::ApiVersions(Default::default()));
     let answer = crate::messages::ApiVersionsResponse::to(header.version);
     let parts = Response::ApiVersions(answer)

@@ -55,13 +55,17 @@ impl Compression {
     }
 
     /// Compresses the input and appends it to `out`.
-    pub(crate) fn compress(self, plain: &[u8], out: &mut Vec<u8>) -> Result<(), RecordError> {
+    pub(crate) fn compress(
+        self,
+        uncompressed: &[u8],
+        out: &mut Vec<u8>,
+    ) -> Result<(), RecordError> {
         match self {
-            Compression::None => out.write_all(plain),
-            Compression::Gzip => gzip(plain, out),
-            Compression::Snappy => snappy::compress(plain, out),
-            Compression::Lz4 => lz4(plain, out),
-            Compression::Zstd => zstd(plain, out),
+            Compression::None => out.write_all(uncompressed),
+            Compression::Gzip => gzip(uncompressed, out),
+            Compression::Snappy => snappy::compress(uncompressed, out),
+            Compression::Lz4 => lz4(uncompressed, out),
+            Compression::Zstd => zstd(uncompressed, out),
         }
         .map_err(|error| RecordError::Compressor {
             codec: self,
@@ -70,21 +74,23 @@ impl Compression {
     }
 
     /// Decompresses to at most `max` bytes. See [`crate::limits`] for the memory used.
-    pub(crate) fn decompress(self, packed: Bytes, max: usize) -> Result<Bytes, RecordError> {
-        let plain = match self {
-            Compression::None if packed.len() > max => None,
-            Compression::None => return Ok(packed),
+    pub(crate) fn decompress(self, compressed: Bytes, max: usize) -> Result<Bytes, RecordError> {
+        let uncompressed = match self {
+            Compression::None if compressed.len() > max => None,
+            Compression::None => return Ok(compressed),
             Compression::Gzip => {
-                self.read_bounded(MultiGzDecoder::new(&packed[..]), &packed, max)?
+                self.read_bounded(MultiGzDecoder::new(&compressed[..]), &compressed, max)?
             }
-            Compression::Snappy => snappy::decompress(&packed, max)?,
-            Compression::Lz4 if !packed.starts_with(&LZ4_MAGIC) => {
+            Compression::Snappy => snappy::decompress(&compressed, max)?,
+            Compression::Lz4 if !compressed.starts_with(&LZ4_MAGIC) => {
                 return Err(self.damaged("not an LZ4 frame"));
             }
-            Compression::Lz4 => self.read_bounded(FrameDecoder::new(&packed[..]), &packed, max)?,
-            Compression::Zstd => unzstd(&packed, max)?,
+            Compression::Lz4 => {
+                self.read_bounded(FrameDecoder::new(&compressed[..]), &compressed, max)?
+            }
+            Compression::Zstd => unzstd(&compressed, max)?,
         };
-        plain
+        uncompressed
             .map(Bytes::from)
             .ok_or(RecordError::DecodedTooLarge { max })
     }
@@ -92,23 +98,23 @@ impl Compression {
     /// The decompressed bytes as a stream, for a frame that passed [`Compression::check_frame`].
     pub(crate) fn stream(
         self,
-        packed: &[u8],
+        compressed: &[u8],
         window_bytes_max: usize,
     ) -> Result<Box<dyn BufRead + '_>, RecordError> {
         let damaged = |error: io::Error| self.damaged(&error.to_string());
         Ok(match self {
-            Compression::None => Box::new(packed),
+            Compression::None => Box::new(compressed),
             Compression::Gzip => {
-                let decoder = MultiGzDecoder::new(packed);
+                let decoder = MultiGzDecoder::new(compressed);
                 Box::new(BufReader::with_capacity(STREAM_BUFFER_BYTES, decoder))
             }
             Compression::Snappy => {
-                let decoder = snappy::stream(packed, window_bytes_max)?;
+                let decoder = snappy::stream(compressed, window_bytes_max)?;
                 Box::new(BufReader::with_capacity(STREAM_BUFFER_BYTES, decoder))
             }
-            Compression::Lz4 => Box::new(FrameDecoder::new(packed)),
+            Compression::Lz4 => Box::new(FrameDecoder::new(compressed)),
             Compression::Zstd => {
-                let mut decoder = zstd::Decoder::with_buffer(packed).map_err(damaged)?;
+                let mut decoder = zstd::Decoder::with_buffer(compressed).map_err(damaged)?;
                 let window_log = window_bytes_max.max(1).ilog2().min(ZSTD_WINDOW_LOG_MAX);
                 decoder.window_log_max(window_log).map_err(damaged)?;
                 Box::new(BufReader::with_capacity(STREAM_BUFFER_BYTES, decoder))
@@ -117,12 +123,12 @@ impl Compression {
     }
 
     /// Rejects frames that our decoders read but Kafka's Java consumer does not.
-    pub(crate) fn check_frame(self, packed: &[u8]) -> Result<(), RecordError> {
+    pub(crate) fn check_frame(self, compressed: &[u8]) -> Result<(), RecordError> {
         let checked = match self {
-            Compression::Snappy if packed.is_empty() => Err("it is empty"),
+            Compression::Snappy if compressed.is_empty() => Err("it is empty"),
             Compression::None | Compression::Gzip | Compression::Snappy => Ok(()),
-            Compression::Lz4 => check_lz4_frame(packed),
-            Compression::Zstd => check_zstd_window(packed),
+            Compression::Lz4 => check_lz4_frame(compressed),
+            Compression::Zstd => check_zstd_window(compressed),
         };
         checked.map_err(|reason| self.damaged(reason))
     }
@@ -131,11 +137,11 @@ impl Compression {
     fn read_bounded(
         self,
         mut reader: impl Read,
-        packed: &[u8],
+        compressed: &[u8],
         max: usize,
     ) -> Result<Option<Vec<u8>>, RecordError> {
         let damaged = |error: io::Error| self.damaged(&error.to_string());
-        let mut out = Vec::with_capacity(first_room(packed.len(), max));
+        let mut out = Vec::with_capacity(initial_capacity(compressed.len(), max));
         loop {
             let start = out.len();
             if start >= max {
@@ -145,9 +151,9 @@ impl Compression {
             if start == out.capacity() {
                 out.reserve_exact(start.max(FIRST_OUTPUT_BYTES_MIN).min(max - start));
             }
-            let room = (out.capacity() - start).min(max - start);
-            let mut limited = (&mut reader).take(room as u64);
-            if limited.read_to_end(&mut out).map_err(damaged)? < room {
+            let capacity = (out.capacity() - start).min(max - start);
+            let mut limited = (&mut reader).take(capacity as u64);
+            if limited.read_to_end(&mut out).map_err(damaged)? < capacity {
                 return Ok(Some(out));
             }
         }
@@ -175,14 +181,14 @@ impl fmt::Display for Compression {
 }
 
 /// The frame must have independent blocks and an end mark.
-fn check_lz4_frame(packed: &[u8]) -> Result<(), &'static str> {
+fn check_lz4_frame(compressed: &[u8]) -> Result<(), &'static str> {
     const CONTENT_CHECKSUM: u8 = 1 << 2;
     const CONTENT_SIZE: u8 = 1 << 3;
     const BLOCK_CHECKSUMS: u8 = 1 << 4;
     const INDEPENDENT_BLOCKS: u8 = 1 << 5;
     const UNCOMPRESSED_BLOCK: u32 = 1 << 31;
     const TRUNCATED: &str = "the frame is truncated";
-    let Some([flags, _block_size, rest @ ..]) = packed.strip_prefix(&LZ4_MAGIC) else {
+    let Some([flags, _block_size, rest @ ..]) = compressed.strip_prefix(&LZ4_MAGIC) else {
         return Err("not an LZ4 frame");
     };
     if flags & INDEPENDENT_BLOCKS == 0 {
@@ -203,11 +209,11 @@ fn check_lz4_frame(packed: &[u8]) -> Result<(), &'static str> {
     }
 }
 
-fn check_zstd_window(packed: &[u8]) -> Result<(), &'static str> {
+fn check_zstd_window(compressed: &[u8]) -> Result<(), &'static str> {
     const SINGLE_SEGMENT: u8 = 1 << 5;
     /// The window descriptor holds the exponent minus 10, above three bits of mantissa.
     const WINDOW_MAX: u8 = (ZSTD_WINDOW_LOG_MAX as u8 - 10) << 3;
-    match packed.strip_prefix(&ZSTD_MAGIC) {
+    match compressed.strip_prefix(&ZSTD_MAGIC) {
         Some([flags, window, ..]) if flags & SINGLE_SEGMENT == 0 && *window > WINDOW_MAX => {
             Err("the window exceeds 128 MiB, the limit of Kafka's consumers")
         }
@@ -215,26 +221,26 @@ fn check_zstd_window(packed: &[u8]) -> Result<(), &'static str> {
     }
 }
 
-fn gzip(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
+fn gzip(uncompressed: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     let mut encoder = GzEncoder::new(out, flate2::Compression::default());
-    encoder.write_all(plain)?;
+    encoder.write_all(uncompressed)?;
     encoder.finish().map(drop)
 }
 
 /// Kafka's Java client reads independent blocks only.
-fn lz4(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
+fn lz4(uncompressed: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     let info = FrameInfo::new()
         .block_size(BlockSize::Max64KB)
         .block_mode(BlockMode::Independent);
     let mut encoder = FrameEncoder::with_frame_info(info, out);
-    encoder.write_all(plain)?;
+    encoder.write_all(uncompressed)?;
     encoder.finish().map(drop).map_err(io::Error::from)
 }
 
-fn zstd(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
+fn zstd(uncompressed: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     let mut encoder = zstd::stream::write::Encoder::new(out, ZSTD_LEVEL)?;
-    encoder.set_pledged_src_size(Some(plain.len() as u64))?;
-    encoder.write_all(plain)?;
+    encoder.set_pledged_src_size(Some(uncompressed.len() as u64))?;
+    encoder.write_all(uncompressed)?;
     encoder.finish().map(drop)
 }
 
@@ -242,16 +248,16 @@ fn zstd(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
 /// frame's declared window (up to 128 MiB at the levels that Kafka allows) cannot reserve memory.
 /// If the output does not fit, retries with four times the capacity. Returns `None` if `max` is not
 /// enough.
-fn unzstd(packed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
+fn unzstd(compressed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
     let too_small = (ZSTD_ErrorCode::ZSTD_error_dstSize_tooSmall as usize).wrapping_neg();
     let mut context = DCtx::create();
-    let mut room = first_zstd_room(packed, max);
+    let mut capacity = initial_zstd_capacity(compressed, max);
     loop {
-        let mut out = Vec::with_capacity(room);
-        match context.decompress(&mut out, packed) {
+        let mut out = Vec::with_capacity(capacity);
+        match context.decompress(&mut out, compressed) {
             Ok(_) => return Ok(Some(out)),
-            Err(code) if code == too_small && room < max => {
-                room = room.saturating_mul(4).min(max);
+            Err(code) if code == too_small && capacity < max => {
+                capacity = capacity.saturating_mul(4).min(max);
             }
             Err(code) if code == too_small => return Ok(None),
             Err(code) => {
@@ -262,17 +268,17 @@ fn unzstd(packed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
 }
 
 /// Returns the frame's declared content size, capped at a plausible compression ratio.
-fn first_zstd_room(packed: &[u8], max: usize) -> usize {
-    let claimed = zstd_safe::get_frame_content_size(packed).ok().flatten();
+fn initial_zstd_capacity(compressed: &[u8], max: usize) -> usize {
+    let claimed = zstd_safe::get_frame_content_size(compressed).ok().flatten();
     let Some(claimed) = claimed.and_then(|size| usize::try_from(size).ok()) else {
-        return first_room(packed.len(), max);
+        return initial_capacity(compressed.len(), max);
     };
-    let likely = packed.len().saturating_mul(ZSTD_LIKELY_RATIO_MAX);
+    let likely = compressed.len().saturating_mul(ZSTD_LIKELY_RATIO_MAX);
     claimed.min(likely).max(FIRST_OUTPUT_BYTES_MIN).min(max)
 }
 
-fn first_room(packed_len: usize, max: usize) -> usize {
-    packed_len
+fn initial_capacity(compressed_len: usize, max: usize) -> usize {
+    compressed_len
         .saturating_mul(FIRST_OUTPUT_RATIO)
         .max(FIRST_OUTPUT_BYTES_MIN)
         .min(max)
@@ -286,11 +292,11 @@ mod tests {
     #[test]
     fn a_zstd_window_reserves_no_memory() {
         let batch = include_bytes!("../tests/vectors/large-zstd-22.batch");
-        let packed = &batch[crate::BatchHeader::SIZE_BYTES..];
+        let compressed = &batch[crate::BatchHeader::SIZE_BYTES..];
         let mut context = DCtx::create();
         let mut out = Vec::with_capacity(1 << 20);
         context
-            .decompress(&mut out, packed)
+            .decompress(&mut out, compressed)
             .expect("it decompresses");
         assert!(out.len() > 70_000);
         assert!(context.sizeof() <= 256 * 1024, "{} bytes", context.sizeof());

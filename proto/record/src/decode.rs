@@ -62,7 +62,7 @@ impl Batch {
     /// The CRC does not cover them. The log writes this prefix followed by `bytes()[16..]`, so
     /// stamping copies nothing.
     pub fn stamp(&self, base_offset: Offset, leader_epoch: LeaderEpoch) -> [u8; 16] {
-        self.header.context(base_offset, leader_epoch)
+        self.header.encode_prefix(base_offset, leader_epoch)
     }
 
     /// Returns a copy of the batch with [`Batch::stamp`] applied.
@@ -85,7 +85,7 @@ impl Batch {
     /// [`crate::limits`] for the memory used; [`Batch::iter_records`] uses less.
     pub fn records(&self, decoded_bytes_max: usize) -> Result<Vec<StoredRecord>, RecordError> {
         let records = self.iter_records(decoded_bytes_max)?;
-        let mut all = Vec::with_capacity(records.left as usize);
+        let mut all = Vec::with_capacity(records.remaining as usize);
         for record in records {
             all.push(record?);
         }
@@ -109,7 +109,7 @@ impl Batch {
             header: self.header,
             payload,
             at: 0,
-            left: count,
+            remaining: count,
         })
     }
 }
@@ -154,19 +154,19 @@ pub struct Records {
     header: BatchHeader,
     payload: Bytes,
     at: usize,
-    left: u32,
+    remaining: u32,
 }
 
 impl Iterator for Records {
     type Item = Result<StoredRecord, RecordError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.left == 0 {
+        if self.remaining == 0 {
             return None;
         }
         let result = self.read_next();
         if result.is_err() {
-            self.left = 0;
+            self.remaining = 0;
         }
         Some(result)
     }
@@ -180,7 +180,7 @@ impl Records {
     }
 
     fn read_next(&mut self) -> Result<StoredRecord, RecordError> {
-        let index = self.header.record_count - self.left;
+        let index = self.header.record_count - self.remaining;
         let malformed = |what| RecordError::Record { index, what };
         let mut rest = self.payload.get(self.at..).unwrap_or_default();
         let body = take_sized(&mut rest)
@@ -194,11 +194,11 @@ impl Records {
         }
         .decode(index)
         .map_err(malformed)?;
-        if self.left == 1 && !rest.is_empty() {
+        if self.remaining == 1 && !rest.is_empty() {
             return Err(RecordError::TrailingRecords { extra: rest.len() });
         }
         self.at = next_at;
-        self.left -= 1;
+        self.remaining -= 1;
         Ok(StoredRecord {
             offset: self.header.base_offset.plus(u64::from(index)),
             record,
@@ -273,9 +273,9 @@ fn take_sized<'a>(rest: &mut &'a [u8]) -> Result<Option<&'a [u8]>, &'static str>
         return Ok(None);
     }
     let length = usize::try_from(length).map_err(|_| "a length is negative")?;
-    let (taken, behind) = rest
+    let (taken, after) = rest
         .split_at_checked(length)
         .ok_or("a length passes the end")?;
-    *rest = behind;
+    *rest = after;
     Ok(Some(taken))
 }

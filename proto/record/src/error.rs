@@ -73,8 +73,10 @@ pub enum RecordError {
         last_offset_delta: i32,
     },
     /// A producer identity that is neither absent (id -1) nor complete.
-    #[error("producer id {id}, epoch {epoch} and base sequence {base_sequence} are not a valid \
-         identity")]
+    #[error(
+        "producer id {id}, epoch {epoch} and base sequence {base_sequence} are not a valid \
+         identity"
+    )]
     Producer {
         /// Producer id.
         id: i64,

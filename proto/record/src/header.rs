@@ -41,13 +41,13 @@ impl ProducerIdentity {
 
     /// Checks that no field is negative, except for the sequence -1 of a control batch.
     pub(crate) fn check(self, attributes: u16) -> Result<ProducerIdentity, RecordError> {
-        let least_sequence = if attributes & CONTROL != 0 { -1 } else { 0 };
+        let min_sequence = if attributes & CONTROL != 0 { -1 } else { 0 };
         let ProducerIdentity {
             id,
             epoch,
             base_sequence,
         } = self;
-        if id < 0 || epoch < 0 || base_sequence < least_sequence {
+        if id < 0 || epoch < 0 || base_sequence < min_sequence {
             return Err(RecordError::Producer {
                 id,
                 epoch,
@@ -165,7 +165,7 @@ impl BatchHeader {
     pub(crate) fn encode(&self) -> [u8; Self::SIZE_BYTES] {
         let mut bytes = [0; Self::SIZE_BYTES];
         let mut out = bytes.as_mut_slice();
-        out.put_slice(&self.context(self.base_offset, self.leader_epoch));
+        out.put_slice(&self.encode_prefix(self.base_offset, self.leader_epoch));
         out.put_u8(MAGIC);
         out.put_u32(self.crc);
         out.put_u16(self.attributes);
@@ -185,7 +185,7 @@ impl BatchHeader {
     }
 
     /// Encodes the first 16 bytes: base offset, length and leader epoch.
-    pub(crate) fn context(&self, base_offset: Offset, leader_epoch: LeaderEpoch) -> [u8; 16] {
+    pub(crate) fn encode_prefix(&self, base_offset: Offset, leader_epoch: LeaderEpoch) -> [u8; 16] {
         let mut bytes = [0; 16];
         let mut out = bytes.as_mut_slice();
         out.put_i64(base_offset.to_i64());

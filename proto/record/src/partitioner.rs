@@ -35,7 +35,7 @@ mod tests {
 
     /// The values that Kafka's own `UtilsTest.testMurmur2` expects.
     #[test]
-    fn hashes_are_those_of_the_java_client() {
+    fn hashes_match_the_java_client() {
         let expected: [(&[u8], i32); 6] = [
             (b"21", -973932308),
             (b"foobar", -790332482),

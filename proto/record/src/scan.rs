@@ -90,20 +90,25 @@ impl<R: BufRead> Scanner<R> {
 
     /// Skips a length and as many bytes. Returns false for null.
     fn skip_sized(&mut self) -> Result<bool, Fault> {
-        let Some(mut left) = self.length()? else {
+        let Some(mut remaining) = self.length()? else {
             return Ok(false);
         };
-        self.position = self.position.saturating_add(left);
+        self.position = self.position.saturating_add(remaining);
         if self.position > self.record_end {
             return Err(Fault::Malformed("a length passes the end"));
         }
-        while left > 0 {
-            let step = self.input.fill_buf().map_err(Fault::Codec)?.len().min(left);
+        while remaining > 0 {
+            let step = self
+                .input
+                .fill_buf()
+                .map_err(Fault::Codec)?
+                .len()
+                .min(remaining);
             if step == 0 {
                 return Err(ENDS_EARLY);
             }
             self.input.consume(step);
-            left -= step;
+            remaining -= step;
         }
         Ok(true)
     }

@@ -7,7 +7,7 @@ use crate::limits::SNAPPY_RATIO_MAX;
 use crate::{Compression, RecordError};
 
 /// Magic, then version 1 and lowest compatible version 1, both big-endian.
-const HEAD: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
+const HEADER: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
 
 /// The first eight bytes of the header. Readers ignore the two versions, which have never changed.
 const MAGIC: &[u8] = b"\x82SNAPPY\0";
@@ -16,11 +16,11 @@ const MAGIC: &[u8] = b"\x82SNAPPY\0";
 const BLOCK_BYTES: usize = 32 * 1024;
 
 /// Compresses and frames the input, and appends it to `out`.
-pub(crate) fn compress(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
+pub(crate) fn compress(uncompressed: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     let mut encoder = snap::raw::Encoder::new();
-    let mut block = vec![0; snap::raw::max_compress_len(plain.len().min(BLOCK_BYTES))];
-    out.extend_from_slice(&HEAD);
-    for chunk in plain.chunks(BLOCK_BYTES) {
+    let mut block = vec![0; snap::raw::max_compress_len(uncompressed.len().min(BLOCK_BYTES))];
+    out.extend_from_slice(&HEADER);
+    for chunk in uncompressed.chunks(BLOCK_BYTES) {
         let size = encoder
             .compress(chunk, &mut block)
             .map_err(io::Error::other)?;
@@ -32,74 +32,79 @@ pub(crate) fn compress(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
 
 /// Decompresses a framed stream, or a single raw block if the magic is absent. Returns `None` if
 /// the output exceeds `max` bytes. Sums the declared block sizes first, to allocate only once.
-pub(crate) fn decompress(packed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
+pub(crate) fn decompress(compressed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
     let mut size = 0usize;
-    for block in blocks(packed) {
-        size = size.saturating_add(plain_size(block?)?);
+    for block in blocks(compressed) {
+        size = size.saturating_add(uncompressed_size(block?)?);
     }
     if size > max {
         return Ok(None);
     }
     let mut out = vec![0; size];
-    let mut room = out.as_mut_slice();
-    for block in blocks(packed) {
+    let mut remaining = out.as_mut_slice();
+    for block in blocks(compressed) {
         let written = snap::raw::Decoder::new()
-            .decompress(block?, room)
+            .decompress(block?, remaining)
             .map_err(|error| damaged(&error.to_string()))?;
-        room = &mut room[written..];
+        remaining = &mut remaining[written..];
     }
     Ok(Some(out))
 }
 
 /// Returns a reader that decompresses one block at a time.
-pub(crate) fn stream(packed: &[u8], block_bytes_max: usize) -> Result<impl io::Read, RecordError> {
-    for block in blocks(packed) {
-        if plain_size(block?)? > block_bytes_max {
+pub(crate) fn stream(
+    compressed: &[u8],
+    block_bytes_max: usize,
+) -> Result<impl io::Read, RecordError> {
+    for block in blocks(compressed) {
+        if uncompressed_size(block?)? > block_bytes_max {
             let max = block_bytes_max;
             return Err(RecordError::DecodedTooLarge { max });
         }
     }
     Ok(Stream {
-        blocks: blocks(packed),
-        plain: io::Cursor::default(),
+        blocks: blocks(compressed),
+        uncompressed: io::Cursor::default(),
     })
 }
 
 struct Stream<B> {
     blocks: B,
-    plain: io::Cursor<Vec<u8>>,
+    uncompressed: io::Cursor<Vec<u8>>,
 }
 
 impl<'a, B: Iterator<Item = Result<&'a [u8], RecordError>>> io::Read for Stream<B> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        while self.plain.position() == self.plain.get_ref().len() as u64 {
-            self.plain = io::Cursor::default();
+        while self.uncompressed.position() == self.uncompressed.get_ref().len() as u64 {
+            self.uncompressed = io::Cursor::default();
             let Some(block) = self.blocks.next() else {
                 return Ok(0);
             };
             let block = block.map_err(io::Error::other)?;
-            self.plain = io::Cursor::new(snap::raw::Decoder::new().decompress_vec(block)?);
+            self.uncompressed = io::Cursor::new(snap::raw::Decoder::new().decompress_vec(block)?);
         }
-        self.plain.read(out)
+        self.uncompressed.read(out)
     }
 }
 
 /// Returns a block's declared uncompressed size, if its length makes that possible.
-fn plain_size(block: &[u8]) -> Result<usize, RecordError> {
+fn uncompressed_size(block: &[u8]) -> Result<usize, RecordError> {
     let size = snap::raw::decompress_len(block).map_err(|error| damaged(&error.to_string()))?;
     if size > block.len().saturating_mul(SNAPPY_RATIO_MAX) {
-        return Err(damaged("block declares more output than its bytes can produce"));
+        return Err(damaged(
+            "block declares more output than its bytes can produce",
+        ));
     }
     Ok(size)
 }
 
 /// Iterates over the blocks of a framed stream, or yields unframed input as one block. Ends after
 /// the first error.
-fn blocks(packed: &[u8]) -> impl Iterator<Item = Result<&[u8], RecordError>> {
-    let framed = packed.starts_with(MAGIC);
+fn blocks(compressed: &[u8]) -> impl Iterator<Item = Result<&[u8], RecordError>> {
+    let framed = compressed.starts_with(MAGIC);
     let mut rest = match framed {
-        true => packed.get(HEAD.len()..).unwrap_or_default(),
-        false => packed,
+        true => compressed.get(HEADER.len()..).unwrap_or_default(),
+        false => compressed,
     };
     iter::from_fn(move || {
         let all = mem::take(&mut rest);
@@ -109,13 +114,13 @@ fn blocks(packed: &[u8]) -> impl Iterator<Item = Result<&[u8], RecordError>> {
         if !framed {
             return Some(Ok(all));
         }
-        let cut = all
+        let split = all
             .split_first_chunk::<4>()
-            .and_then(|(size, behind)| behind.split_at_checked(u32::from_be_bytes(*size) as usize));
-        let Some((block, behind)) = cut else {
+            .and_then(|(size, after)| after.split_at_checked(u32::from_be_bytes(*size) as usize));
+        let Some((block, after)) = split else {
             return Some(Err(damaged("block is truncated")));
         };
-        rest = behind;
+        rest = after;
         Some(Ok(block))
     })
 }

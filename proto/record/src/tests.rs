@@ -14,7 +14,7 @@ const CODECS: [Compression; 5] = [
 
 const DECODED_BYTES_MAX: usize = 1 << 20;
 
-fn corner_records() -> Vec<Record> {
+fn edge_case_records() -> Vec<Record> {
     let header = |name: &str, value: Option<&'static [u8]>| Header {
         name: name.to_owned(),
         value: value.map(Bytes::from_static),
@@ -51,8 +51,8 @@ fn batch_of(compression: Compression, records: &[Record]) -> Batch {
 }
 
 #[test]
-fn every_corner_comes_back_through_every_codec() {
-    let records = corner_records();
+fn every_edge_case_round_trips_through_every_codec() {
+    let records = edge_case_records();
     for codec in CODECS {
         let built = batch_of(codec, &records);
         let batch = Batch::verify(built.bytes().clone(), usize::MAX).expect("own batch verifies");
@@ -61,8 +61,8 @@ fn every_corner_comes_back_through_every_codec() {
         assert_eq!(batch.header().max_timestamp_ms, 1_357_016_230_000);
         assert_eq!(batch.header().end_offset(), Offset::new(5));
         let read = batch.records(DECODED_BYTES_MAX).expect("own batch decodes");
-        for (place, (read, written)) in read.iter().zip(&records).enumerate() {
-            assert_eq!(read.offset, Offset::new(place as u64));
+        for (index, (read, written)) in read.iter().zip(&records).enumerate() {
+            assert_eq!(read.offset, Offset::new(index as u64));
             assert_eq!(&read.record, written, "{codec}");
         }
         assert_eq!(read.len(), records.len());
@@ -70,8 +70,8 @@ fn every_corner_comes_back_through_every_codec() {
 }
 
 #[test]
-fn a_stamp_changes_place_and_epoch_and_keeps_the_crc() {
-    let batch = batch_of(Compression::Zstd, &corner_records());
+fn stamping_changes_offset_and_epoch_and_keeps_the_crc() {
+    let batch = batch_of(Compression::Zstd, &edge_case_records());
     let (offset, epoch) = (Offset::new(1 << 40), LeaderEpoch(7));
     let stamped = batch.stamped(offset, epoch);
     let mut written = batch.stamp(offset, epoch).to_vec();
@@ -95,7 +95,7 @@ fn sequences_wrap_to_zero() {
         base_sequence: i32::MAX - 1,
     };
     let mut builder = BatchBuilder::new(Compression::None).producer(producer);
-    for record in corner_records() {
+    for record in edge_case_records() {
         builder.push(&record).expect("records fit");
     }
     let batch = builder.build().expect("a batch builds");
@@ -107,23 +107,23 @@ fn sequences_wrap_to_zero() {
 }
 
 #[test]
-fn a_cut_answer_gives_the_whole_batches_and_ends() {
-    let one = batch_of(Compression::Zstd, &corner_records());
+fn a_truncated_response_yields_its_complete_batches() {
+    let one = batch_of(Compression::Zstd, &edge_case_records());
     let two = one.stamped(Offset::new(5), LeaderEpoch(1));
     let joined = [one.bytes().as_ref(), two.bytes()].concat();
-    for cut in 0..=joined.len() {
-        let read: Result<Vec<_>, _> = batches(Bytes::copy_from_slice(&joined[..cut])).collect();
-        let whole = cut / one.bytes().len();
+    for length in 0..=joined.len() {
+        let read: Result<Vec<_>, _> = batches(Bytes::copy_from_slice(&joined[..length])).collect();
+        let complete = length / one.bytes().len();
         assert_eq!(
             read.expect("whole batches verify"),
-            [one.clone(), two.clone()][..whole]
+            [one.clone(), two.clone()][..complete]
         );
     }
 }
 
 #[test]
-fn damage_is_told_and_ends_the_walk() {
-    let batch = batch_of(Compression::None, &corner_records());
+fn corruption_is_reported_and_ends_the_iteration() {
+    let batch = batch_of(Compression::None, &edge_case_records());
     let mut damaged = batch.bytes().to_vec();
     damaged[70] ^= 1;
     damaged.extend_from_slice(batch.bytes());
@@ -135,12 +135,12 @@ fn damage_is_told_and_ends_the_walk() {
 }
 
 #[test]
-fn one_batch_is_neither_more_nor_less_than_its_bytes() {
-    let batch = batch_of(Compression::None, &corner_records());
+fn verify_requires_exactly_one_batch() {
+    let batch = batch_of(Compression::None, &edge_case_records());
     let size = batch.bytes().len();
-    let cut = Batch::verify(batch.bytes().slice(..size - 1), usize::MAX);
+    let truncated = Batch::verify(batch.bytes().slice(..size - 1), usize::MAX);
     assert_eq!(
-        cut,
+        truncated,
         Err(RecordError::Truncated {
             needed: size,
             got: size - 1
@@ -161,7 +161,7 @@ fn one_batch_is_neither_more_nor_less_than_its_bytes() {
 
 #[test]
 fn records_stop_at_the_decoded_limit() {
-    let records = corner_records();
+    let records = edge_case_records();
     let plain_size = batch_of(Compression::None, &records).bytes().len() - BatchHeader::SIZE_BYTES;
     for codec in CODECS {
         let batch = batch_of(codec, &records);
@@ -176,8 +176,8 @@ fn records_stop_at_the_decoded_limit() {
 }
 
 #[test]
-fn each_field_of_the_header_is_held_to_its_bounds() {
-    let batch = batch_of(Compression::None, &corner_records()[..1]);
+fn each_header_field_is_checked_against_its_bounds() {
+    let batch = batch_of(Compression::None, &edge_case_records()[..1]);
     let check = |at: usize, field: &[u8], expected: RecordError| {
         let mut bytes = batch.bytes().to_vec();
         bytes[at..at + field.len()].copy_from_slice(field);
@@ -228,8 +228,8 @@ fn each_field_of_the_header_is_held_to_its_bounds() {
 }
 
 #[test]
-fn the_last_record_may_stand_right_below_the_largest_offset() {
-    let records = corner_records();
+fn the_last_record_may_be_just_below_the_largest_offset() {
+    let records = edge_case_records();
     let base = Offset::new(i64::MAX as u64 - records.len() as u64);
     let batch = batch_of(Compression::None, &records).stamped(base, LeaderEpoch(0));
     let header = BatchHeader::decode(batch.bytes()).expect("it just fits");
@@ -238,7 +238,7 @@ fn the_last_record_may_stand_right_below_the_largest_offset() {
 
 #[test]
 fn a_bare_snappy_block_is_read_as_well_as_a_framed_stream() {
-    let records = corner_records();
+    let records = edge_case_records();
     let plain = batch_of(Compression::None, &records).bytes().slice(61..);
     let packed = snap::raw::Encoder::new()
         .compress_vec(&plain)
@@ -263,7 +263,7 @@ fn an_incomplete_producer_identity_builds_no_batch() {
 }
 
 #[test]
-fn an_empty_batch_and_an_impossible_time_are_refused() {
+fn an_empty_batch_and_an_out_of_range_timestamp_are_rejected() {
     assert_eq!(
         BatchBuilder::new(Compression::None).build(),
         Err(RecordError::Empty)
@@ -283,17 +283,17 @@ fn an_empty_batch_and_an_impossible_time_are_refused() {
 }
 
 #[test]
-fn a_batch_passed_to_another_producer_differs_in_nothing_else() {
+fn changing_a_batchs_producer_changes_nothing_else() {
     let producer = ProducerIdentity {
         id: 7,
         epoch: 2,
         base_sequence: 40,
     };
     for codec in CODECS {
-        let batch = batch_of(codec, &corner_records());
-        let passed_on = batch.produced_by(producer);
+        let batch = batch_of(codec, &edge_case_records());
+        let reassigned = batch.produced_by(producer);
         let size = batch.bytes().len();
-        let verified = Batch::verify(passed_on.bytes().clone(), size).expect("still valid");
+        let verified = Batch::verify(reassigned.bytes().clone(), size).expect("still valid");
         assert_eq!(verified.header().producer, Some(producer));
         assert_eq!(
             verified.records(usize::MAX >> 1),

@@ -58,7 +58,7 @@ impl Batch {
 
     /// Whether the batches are equal except for their stamps and what [`Batch::validate`] corrects.
     pub fn is_retry_of(&self, stored: &Batch) -> bool {
-        let sent = |header: &BatchHeader| {
+        let sent_fields = |header: &BatchHeader| {
             let append_time_ms = header.has_append_time().then_some(header.max_timestamp_ms);
             let times = (header.base_timestamp_ms, append_time_ms);
             (
@@ -68,7 +68,8 @@ impl Batch {
                 header.record_count,
             )
         };
-        sent(self.header()) == sent(stored.header()) && self.payload() == stored.payload()
+        sent_fields(self.header()) == sent_fields(stored.header())
+            && self.payload() == stored.payload()
     }
 
     /// Passes the index and timestamp of each record to `visit`, and returns the size of the decompressed records.
@@ -81,12 +82,13 @@ impl Batch {
         match (header.compression(), decoding) {
             (Compression::None, _) => scan(header, self.payload(), usize::MAX, visit),
             (codec, Decoding::Buffered { bytes_max }) => {
-                let plain = codec.decompress(self.bytes().slice_ref(self.payload()), bytes_max)?;
-                scan(header, &plain[..], usize::MAX, visit)
+                let uncompressed =
+                    codec.decompress(self.bytes().slice_ref(self.payload()), bytes_max)?;
+                scan(header, &uncompressed[..], usize::MAX, visit)
             }
             (codec, Decoding::Streamed { window_bytes_max }) => {
-                let plain = codec.stream(self.payload(), window_bytes_max)?;
-                scan(header, plain, BATCH_BYTES_MAX, visit)
+                let uncompressed = codec.stream(self.payload(), window_bytes_max)?;
+                scan(header, uncompressed, BATCH_BYTES_MAX, visit)
             }
         }
     }

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_width_round_trips_and_its_size_is_foretold() {
+    fn every_width_round_trips_with_the_predicted_size() {
         let edges = (0..64).flat_map(|bit| {
             let power = 1i64 << bit;
             [power, power.wrapping_sub(1), power.wrapping_neg(), !power]
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn cut_and_overlong_varints_are_refused() {
+    fn truncated_and_overlong_varints_are_rejected() {
         for bytes in [&[][..], &[0x80], &[0xff; 9], &[0xff; 11], &[0x80; 64]] {
             assert_eq!(take_i64(&mut &*bytes), None, "{bytes:?}");
         }

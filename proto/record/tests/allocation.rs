@@ -16,10 +16,10 @@ use headwater_record::{
     Batch, BatchBuilder, BatchHeader, Compression, Header, Record, RecordError, batches,
 };
 
-struct Counting;
+struct CountingAllocator;
 
 #[global_allocator]
-static COUNTING: Counting = Counting;
+static COUNTING: CountingAllocator = CountingAllocator;
 
 // Per thread, so that tests can run in parallel.
 thread_local! {
@@ -38,7 +38,7 @@ fn count(bytes: isize) {
 }
 
 // SAFETY: every call goes to the system's allocator unchanged.
-unsafe impl GlobalAlloc for Counting {
+unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
         unsafe { System.alloc(layout) }
@@ -68,7 +68,7 @@ fn measured<T>(run: impl FnOnce() -> T) -> (T, usize, usize) {
 const MIB: usize = 1 << 20;
 
 /// Allowance for error texts and the like.
-const SMALL: usize = 1024;
+const SLACK_BYTES: usize = 1024;
 
 /// Wraps `payload` in a valid header and CRC.
 fn batch_around(codec: Compression, record_count: u32, payload: &[u8]) -> Batch {
@@ -123,7 +123,7 @@ fn zstd(plain: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn a_bomb_stops_at_the_limit_in_every_codec() {
+fn a_decompression_bomb_stops_at_the_limit_in_every_codec() {
     let zeros = vec![0; 32 * MIB];
     let max = MIB;
     for (codec, bomb) in [
@@ -142,14 +142,14 @@ fn a_bomb_stops_at_the_limit_in_every_codec() {
         let (result, peak, _) = measured(|| batch.records(max));
         assert_eq!(result, Err(RecordError::DecodedTooLarge { max }), "{codec}");
         assert!(
-            peak <= 2 * max + CODEC_BYTES_MAX + SMALL,
+            peak <= 2 * max + CODEC_BYTES_MAX + SLACK_BYTES,
             "{codec}: {peak} bytes"
         );
     }
 }
 
 #[test]
-fn what_just_fits_the_limit_takes_no_more_than_twice_of_it() {
+fn a_batch_at_the_limit_takes_at_most_twice_the_limit() {
     for codec in [
         Compression::None,
         Compression::Gzip,
@@ -176,18 +176,18 @@ fn what_just_fits_the_limit_takes_no_more_than_twice_of_it() {
                 CODEC_BYTES_MAX
             };
             assert!(
-                peak <= 2 * max + workspace + SMALL,
+                peak <= 2 * max + workspace + SLACK_BYTES,
                 "{codec} {size}: {peak} bytes"
             );
             if codec == Compression::Snappy {
-                assert!(peak <= max + SMALL, "{codec} {size}: {peak} bytes");
+                assert!(peak <= max + SLACK_BYTES, "{codec} {size}: {peak} bytes");
             }
         }
     }
 }
 
 #[test]
-fn claims_reserve_nothing() {
+fn claimed_sizes_reserve_no_memory() {
     let mut zstd_claim = 0xFD2F_B528_u32.to_le_bytes().to_vec();
     zstd_claim.put_u8(0b1100_0000); // an 8-byte content size follows the window
     zstd_claim.put_u8(0xff); // a window of several TiB
@@ -279,7 +279,7 @@ fn structs_of_many_tiny_records_and_headers_stay_within_their_ratio() {
 }
 
 #[test]
-fn verifying_stamping_and_walking_allocate_nothing() {
+fn verifying_stamping_and_iterating_allocate_nothing() {
     let record = Record {
         value: Some(Bytes::from_static(&[7; 1000])),
         ..Record::default()
@@ -291,13 +291,13 @@ fn verifying_stamping_and_walking_allocate_nothing() {
     let batch = builder.build().expect("a batch builds");
     let joined = Bytes::from([batch.bytes().as_ref(), batch.bytes()].concat());
     drop(joined.clone()); // the first clone of a vector allocates its reference count
-    let (walked, _, calls) = measured(|| {
+    let (iterated, _, calls) = measured(|| {
         let verified = Batch::verify(batch.bytes().clone(), usize::MAX);
         let verified = verified.expect("an own batch verifies");
         black_box(verified.stamp(Default::default(), Default::default()));
         batches(joined).filter(Result::is_ok).count()
     });
-    assert_eq!((walked, calls), (2, 0));
+    assert_eq!((iterated, calls), (2, 0));
 }
 
 #[test]

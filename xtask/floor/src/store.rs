@@ -84,9 +84,7 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
         }
         _ => {
             let root = scratch.path().join("objects");
-            let root = root
-                .to_str()
-                .context("the directory name is not UTF-8")?;
+            let root = root.to_str().context("the directory name is not UTF-8")?;
             Operator::new(services::Fs::default().root(root))?
         }
     };

@@ -23,10 +23,7 @@ pub enum KeyError {
         namespace: String,
     },
     #[error("the {what} is empty; give any text of at most {max} bytes")]
-    Empty {
-        what: &'static str,
-        max: usize,
-    },
+    Empty { what: &'static str, max: usize },
     #[error("the {what} takes {bytes} bytes, at most {max} are allowed; choose a shorter one")]
     TooLong {
         what: &'static str,

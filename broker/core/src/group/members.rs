@@ -56,7 +56,11 @@ impl Coordinator {
         self.divide(key);
 
         let group = self.groups.get(key).expect("the group has a member");
-        let kept = &group.members.get(&member).expect("the member has just joined").kept;
+        let kept = &group
+            .members
+            .get(&member)
+            .expect("the member has just joined")
+            .kept;
         let unbroken = |hold: &Hold| hold.revoked.is_none() && hold.since <= came_with;
         let holds = kept.holds.iter().filter(|(_, hold)| unbroken(hold));
         Ok(Answer::Joined {

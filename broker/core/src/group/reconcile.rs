@@ -25,10 +25,7 @@ impl Group {
         // every topic.
         let mut known = BTreeMap::new();
         for (number, id) in members.iter().enumerate() {
-            let member = self
-                .members
-                .get(*id)
-                .expect("the ids come from this group");
+            let member = self.members.get(*id).expect("the ids come from this group");
             let subscription = &member.kept.subscription;
             let matching = known
                 .entry(subscription)

@@ -28,10 +28,7 @@ pub enum Refusal {
         "group {group:?} has no member {member:?}: it left, its session timed out, or it did not \
          release a partition in time; join again"
     )]
-    UnknownMember {
-        group: GroupKey,
-        member: MemberId,
-    },
+    UnknownMember { group: GroupKey, member: MemberId },
     /// The request came from a connection older than the member's latest join.
     #[error(
         "member {member:?} has joined again since (epoch {current}, this connection's is {joined}); \
@@ -83,16 +80,12 @@ pub enum Refusal {
         partition.index,
         partition.topic
     )]
-    UnknownPartition {
-        partition: PartitionKey,
-    },
+    UnknownPartition { partition: PartitionKey },
     /// The offset's metadata is too long.
     #[error(
         "the offset's metadata takes {bytes} bytes, at most {METADATA_BYTES_MAX} are allowed; shorten it"
     )]
-    MetadataTooLong {
-        bytes: usize,
-    },
+    MetadataTooLong { bytes: usize },
     #[error("{field} is {got_ms}, out of range; choose {min_ms} to {max_ms}")]
     Timeout {
         field: Cow<'static, str>,
@@ -103,29 +96,19 @@ pub enum Refusal {
     #[error(
         "there is no group {group:?}; groups without members are deleted some time after their last commit"
     )]
-    GroupNotFound {
-        group: GroupKey,
-    },
+    GroupNotFound { group: GroupKey },
     /// The operation requires an empty group.
     #[error("group {group:?} has {members} members; stop them first")]
-    GroupNotEmpty {
-        group: GroupKey,
-        members: usize,
-    },
+    GroupNotEmpty { group: GroupKey, members: usize },
     /// Members of the group subscribe to the topic.
     #[error("members of group {group:?} subscribe to {topic}; stop them first")]
-    TopicSubscribed {
-        group: GroupKey,
-        topic: TopicName,
-    },
+    TopicSubscribed { group: GroupKey, topic: TopicName },
     /// The group's members use the other group protocol.
     #[error(
         "group {group:?} uses another protocol: Kafka clients and gRPC clients cannot share a \
          group; stop its members first, or choose another group"
     )]
-    OtherKind {
-        group: GroupKey,
-    },
+    OtherKind { group: GroupKey },
     /// The members of a classic group share no assignment protocol.
     #[error(
         "the members of group {group:?} use protocol type {protocol_type:?} and have none of \
@@ -141,9 +124,7 @@ pub enum Refusal {
     },
     /// The member must rejoin.
     #[error("group {group:?} is rebalancing; join again")]
-    RebalanceInProgress {
-        group: GroupKey,
-    },
+    RebalanceInProgress { group: GroupKey },
     /// The member's generation is not the current one.
     #[error(
         "member {member:?} sent generation {}, the current one is {}; join again", generation.0, current.0
@@ -170,49 +151,36 @@ pub enum Refusal {
     #[error(
         "protocols: {count} are given, at most {CLASSIC_PROTOCOLS_MAX} are allowed; name fewer"
     )]
-    TooManyProtocols {
-        count: usize,
-    },
+    TooManyProtocols { count: usize },
     /// One member's protocol metadata is too large.
     #[error(
         "protocols: they take {bytes} bytes, at most {CLASSIC_MEMBER_BYTES_MAX} are allowed; name fewer topics or \
          assignors"
     )]
-    MemberTooLarge {
-        bytes: usize,
-    },
+    MemberTooLarge { bytes: usize },
     /// The combined protocol metadata of all members is too large.
     #[error(
         "protocols: with this member those of the group would take {bytes} bytes, at most \
          {CLASSIC_METADATA_BYTES_MAX} are allowed; use several groups, or name fewer topics"
     )]
-    MetadataTooLarge {
-        bytes: usize,
-    },
+    MetadataTooLarge { bytes: usize },
     /// The leader's assignments are too large.
     #[error(
         "assignments: they take {bytes} bytes, at most {CLASSIC_ASSIGNMENTS_BYTES_MAX} are allowed; use several \
          groups, or another assignor"
     )]
-    AssignmentsTooLarge {
-        bytes: usize,
-    },
+    AssignmentsTooLarge { bytes: usize },
     /// The group has reached its member limit.
     #[error(
         "group {group:?} has {MEMBERS_MAX} members, as many as a group may have; use several groups"
     )]
-    TooManyMembers {
-        group: GroupKey,
-    },
+    TooManyMembers { group: GroupKey },
     /// The coordinator has reached its memory limit.
     #[error(
         "consumer groups use {bytes} bytes of the broker's memory and may not grow beyond {bytes_max}; \
          delete unused groups, or raise memory.limit_bytes"
     )]
-    TooManyGroups {
-        bytes: usize,
-        bytes_max: usize,
-    },
+    TooManyGroups { bytes: usize, bytes_max: usize },
 }
 
 impl Refusal {

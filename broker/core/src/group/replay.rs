@@ -29,10 +29,7 @@ pub enum ReplayError {
     },
     /// A record cannot be decoded.
     #[error("record {at} of the groups partition cannot be read: {error}")]
-    Record {
-        at: Offset,
-        error: WireError,
-    },
+    Record { at: Offset, error: WireError },
 }
 
 /// The group state built from the batches replayed so far.

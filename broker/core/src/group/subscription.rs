@@ -21,9 +21,7 @@ pub enum SubscriptionError {
         "the subscription names {got} topics, at most {SUBSCRIPTION_TOPICS_MAX} are allowed; use a \
          pattern"
     )]
-    TooManyTopics {
-        got: usize,
-    },
+    TooManyTopics { got: usize },
     /// The pattern's namespace is not a DNS label.
     #[error(
         "namespace {namespace:?} of the pattern is not a DNS label; a pattern matches topics of one \
@@ -35,9 +33,7 @@ pub enum SubscriptionError {
     },
     /// The pattern is too long.
     #[error("the pattern takes {bytes} bytes, at most {PATTERN_BYTES_MAX} are allowed")]
-    PatternTooLong {
-        bytes: usize,
-    },
+    PatternTooLong { bytes: usize },
     /// The pattern is not a valid regular expression.
     #[error("the pattern is not a regular expression: {reason}")]
     Pattern {

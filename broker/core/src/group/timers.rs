@@ -66,10 +66,7 @@ impl Coordinator {
             .map(|(key, _)| key.clone())
             .collect();
         for key in keys {
-            let group = self
-                .groups
-                .get_mut(&key)
-                .expect("the key was just listed");
+            let group = self.groups.get_mut(&key).expect("the key was just listed");
             for member in group.members.values_mut() {
                 let revoking = member.kept.revoking().next().is_some();
                 member.revoking_ms = revoking.then_some(self.heard_from_ms);

@@ -52,9 +52,7 @@ pub enum MetadataError {
     },
     /// Metadata already exists where new metadata was to be created.
     #[error("{} already exists; give an empty data directory", path.display())]
-    Exists {
-        path: PathBuf,
-    },
+    Exists { path: PathBuf },
     /// An earlier write of the metadata or the identity failed, so the state on disk is unknown.
     #[error("the metadata accepts no changes after an earlier I/O error; restart the broker")]
     Failed,

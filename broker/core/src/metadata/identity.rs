@@ -151,10 +151,7 @@ impl Identity {
     ) -> Result<Identity, MetadataError> {
         for dir in DATA_DIRS {
             let path = Path::new(dir);
-            if disk
-                .exists(path)
-                .map_err(MetadataError::io("stat", path))?
-            {
+            if disk.exists(path).map_err(MetadataError::io("stat", path))? {
                 return Err(damaged(
                     0,
                     format!("the file is missing, but {dir} is there"),
@@ -322,7 +319,8 @@ impl Identity {
         broker: BrokerId,
     ) -> Result<(), MetadataError> {
         if let Some(recorded) = self.state.broker.filter(|recorded| *recorded != broker) {
-            let detail = format!("the file names broker {recorded}, but the metadata names broker {broker}");
+            let detail =
+                format!("the file names broker {recorded}, but the metadata names broker {broker}");
             return Err(damaged(0, detail));
         }
         let mut state = self.state.clone();
@@ -396,10 +394,7 @@ fn write(disk: &dyn Disk, state: &State) -> Result<(), MetadataError> {
 
 fn remove_poison(disk: &dyn Disk) -> Result<(), MetadataError> {
     let (path, root) = (Path::new(POISONED), Path::new(""));
-    if !disk
-        .exists(path)
-        .map_err(MetadataError::io("stat", path))?
-    {
+    if !disk.exists(path).map_err(MetadataError::io("stat", path))? {
         return Ok(());
     }
     disk.remove_file(path)
@@ -414,10 +409,7 @@ fn read_bounded(
     bytes_max: usize,
 ) -> Result<Option<Vec<u8>>, MetadataError> {
     let path = Path::new(path);
-    if !disk
-        .exists(path)
-        .map_err(MetadataError::io("stat", path))?
-    {
+    if !disk.exists(path).map_err(MetadataError::io("stat", path))? {
         return Ok(None);
     }
     let file = disk

@@ -51,27 +51,17 @@ pub enum InSyncRefused {
     NotLeader,
     /// The change has a stale leader epoch.
     #[error("the leader epoch is {current}", current = current.0)]
-    StaleLeaderEpoch {
-        current: LeaderEpoch,
-    },
+    StaleLeaderEpoch { current: LeaderEpoch },
     /// The partition changed after the leader read it.
     #[error("the partition epoch is {current}; refresh the metadata and retry")]
-    StalePartitionEpoch {
-        current: u32,
-    },
+    StalePartitionEpoch { current: u32 },
     /// A proposed member holds no replica.
     #[error("broker {broker} holds no replica")]
-    NotReplica {
-        broker: BrokerId,
-    },
+    NotReplica { broker: BrokerId },
     /// A proposed member is fenced or has re-registered, which invalidates its earlier progress.
     #[error("broker {broker} is fenced or has started again")]
-    NotLive {
-        broker: BrokerId,
-    },
+    NotLive { broker: BrokerId },
     /// A proposed member's replica is offline.
     #[error("the replica on broker {broker} is offline")]
-    Offline {
-        broker: BrokerId,
-    },
+    Offline { broker: BrokerId },
 }

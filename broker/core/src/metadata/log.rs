@@ -346,8 +346,7 @@ fn push_entries(bytes: &mut Vec<u8>, start: u64, entries: &[(u64, Vec<u8>)]) -> 
 
 fn exists(disk: &dyn Disk, path: &str) -> Result<bool, MetadataError> {
     let path = Path::new(path);
-    disk.exists(path)
-        .map_err(MetadataError::io("stat", path))
+    disk.exists(path).map_err(MetadataError::io("stat", path))
 }
 
 fn create_dir(disk: &dyn Disk) -> Result<(), MetadataError> {
@@ -393,7 +392,8 @@ fn remove_new(disk: &dyn Disk) -> Result<(), MetadataError> {
 fn read_all(file: &dyn DiskFile, path: &Path) -> Result<Vec<u8>, MetadataError> {
     let len = file.len().map_err(MetadataError::io("stat", path))?;
     if len > METADATA_LOG_BYTES_MAX {
-        let detail = format!("the file has {len} bytes, more than the limit of {METADATA_LOG_BYTES_MAX}");
+        let detail =
+            format!("the file has {len} bytes, more than the limit of {METADATA_LOG_BYTES_MAX}");
         return Err(damaged(LOG, 0, &detail));
     }
     let mut bytes = vec![0; len as usize];

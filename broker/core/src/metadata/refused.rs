@@ -13,9 +13,7 @@ pub enum Refused {
     NotFormed,
     /// A different cluster has already been formed.
     #[error("this is cluster {cluster} already; it cannot be formed again")]
-    AlreadyFormed {
-        cluster: ClusterId,
-    },
+    AlreadyFormed { cluster: ClusterId },
     /// A field of the command is invalid.
     #[error("{field} is {given:?}; {allowed}")]
     Invalid {
@@ -35,15 +33,10 @@ pub enum Refused {
     },
     /// A topic with this name exists.
     #[error("topic {name} exists already")]
-    TopicExists {
-        name: TopicName,
-        id: TopicId,
-    },
+    TopicExists { name: TopicName, id: TopicId },
     /// The id belongs to an existing or deleted topic.
     #[error("topic id {id} is in use; generate another")]
-    TopicIdUsed {
-        id: TopicId,
-    },
+    TopicIdUsed { id: TopicId },
     /// The two topics would have the same name for Kafka clients.
     #[error("topic {name} and topic {other} would have the same Kafka name; choose another")]
     TopicNameCollides {
@@ -53,18 +46,13 @@ pub enum Refused {
         other: TopicName,
     },
     #[error("there is no topic with id {id}; it may just have been deleted")]
-    TopicNotFound {
-        id: TopicId,
-    },
+    TopicNotFound { id: TopicId },
     /// The partition count cannot be reduced.
     #[error(
         "the topic has {current} partitions and cannot shrink to {requested}; create another topic and \
          move the records"
     )]
-    PartitionsShrink {
-        present: u32,
-        asked: u32,
-    },
+    PartitionsShrink { present: u32, asked: u32 },
     /// The replication factor exceeds the number of brokers.
     #[error(
         "replication_factor is {requested}, there are {brokers} brokers; ask for fewer or add brokers"
@@ -110,17 +98,13 @@ pub enum Refused {
         cause: String,
     },
     #[error("there is no broker {broker}")]
-    BrokerNotFound {
-        broker: BrokerId,
-    },
+    BrokerNotFound { broker: BrokerId },
     /// The data directory belonged to a retired broker.
     #[error(
         "this data directory was broker {broker}, which was decommissioned; start with an empty \
          one to join again"
     )]
-    BrokerRetired {
-        broker: BrokerId,
-    },
+    BrokerRetired { broker: BrokerId },
     /// The broker has registered again since the command was made.
     #[error("broker {broker} is registered under epoch {current}, not {given}")]
     BrokerEpochStale {
@@ -181,9 +165,7 @@ pub enum Refused {
     },
     /// The cluster whose tier was to be adopted is not the one this cluster was restored from.
     #[error("this cluster was not restored from cluster {cluster}; name the one it comes from")]
-    NotRestoredFrom {
-        cluster: ClusterId,
-    },
+    NotRestoredFrom { cluster: ClusterId },
 }
 
 impl Refused {

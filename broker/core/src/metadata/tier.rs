@@ -60,9 +60,7 @@ pub enum TierHeadRefused {
     NotLeader,
     /// The head's leader epoch is not the current one.
     #[error("the leader epoch is {current}; commit under that one", current = current.0)]
-    StaleEpoch {
-        current: LeaderEpoch,
-    },
+    StaleEpoch { current: LeaderEpoch },
     /// The head's parent is not the current head.
     #[error("the present head is {}; begin again from that one", OptionalNumber(*current))]
     WrongParent {

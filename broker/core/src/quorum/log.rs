@@ -234,7 +234,9 @@ impl Log {
         let voters = self.voters.iter().rev().find(known);
         let entry = self.entry(applied);
         Snapshot {
-            last: self.position(applied).expect("applied entries are in the log"),
+            last: self
+                .position(applied)
+                .expect("applied entries are in the log"),
             checksum: entry.map_or(self.start_checksum, |entry| entry.checksum),
             voters: voters.map(|(_, voters)| voters.clone()).unwrap_or_default(),
             image: encode_image(image).into(),
@@ -251,7 +253,9 @@ impl Log {
             return Ok(());
         }
         let snapshot = self.snapshot(applied, image);
-        let kept = self.place(applied + 1).expect("the applied index is after the snapshot");
+        let kept = self
+            .place(applied + 1)
+            .expect("the applied index is after the snapshot");
         let bytes = pb::Snapshot::from(&snapshot).encode_to_vec();
         let frames = self.frames(kept);
         if self.file.compact(applied, &bytes, &frames)? {

@@ -69,10 +69,7 @@ use crate::replica::Ticket;
 #[derive(Debug)]
 pub enum Input {
     /// A message from another broker.
-    Message {
-        from: BrokerId,
-        message: Message,
-    },
+    Message { from: BrokerId, message: Message },
     /// Proposes a command.
     Propose {
         /// Identifies the proposal in the outputs.
@@ -85,16 +82,10 @@ pub enum Input {
 #[derive(Debug)]
 pub enum Output {
     /// Sends a message to another broker, best effort.
-    Send {
-        to: BrokerId,
-        message: Message,
-    },
+    Send { to: BrokerId, message: Message },
     /// The command was appended to the log. It takes effect only if [`Output::Decided`] reports
     /// exactly this position.
-    Placed {
-        ticket: Ticket,
-        at: Position,
-    },
+    Placed { ticket: Ticket, at: Position },
     /// The proposal was dropped, because this broker is not the leader.
     NotLeader {
         ticket: Ticket,
@@ -384,7 +375,10 @@ impl Quorum {
     fn apply(&mut self) -> Result<(), MetadataError> {
         while self.applied < self.committed {
             let index = self.applied + 1;
-            let entry = self.log.entry(index).expect("committed entries are in the log");
+            let entry = self
+                .log
+                .entry(index)
+                .expect("committed entries are in the log");
             let at = Position {
                 term: entry.term,
                 index,

@@ -151,7 +151,10 @@ fn a_slow_broker_gets_the_image_once_the_entries_are_gone() {
     cluster.cut_off(3, false);
     cluster.run(5_000, Faults::NONE);
     cluster.check_recovered();
-    assert!(cluster.start(3) > 50, "its log starts at the installed snapshot");
+    assert!(
+        cluster.start(3) > 50,
+        "its log starts at the installed snapshot"
+    );
 }
 
 #[test]

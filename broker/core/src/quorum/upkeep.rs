@@ -113,7 +113,8 @@ impl Quorum {
         if is_due {
             leading.raise_proposed_ms = Some(context.now_ms);
             let command = Command::RaiseFeatureLevel { level };
-            let command = EncodedCommand::of(&command, image).expect("the command is small and supported");
+            let command =
+                EncodedCommand::of(&command, image).expect("the command is small and supported");
             self.log
                 .push(self.ballot.term(), Payload::Command(command.into()));
         }
@@ -143,7 +144,8 @@ impl Quorum {
                 continue;
             }
             *asked_ms = context.now_ms;
-            let command = EncodedCommand::of(&command, &self.image).expect("the command is small and supported");
+            let command = EncodedCommand::of(&command, &self.image)
+                .expect("the command is small and supported");
             self.log
                 .push(self.ballot.term(), Payload::Command(command.into()));
         }

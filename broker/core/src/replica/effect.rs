@@ -270,9 +270,7 @@ pub enum Refusal {
     OrderBroken,
     /// A newer epoch of the same producer has written.
     #[error("producer epoch is stale, the current one is {current_epoch}")]
-    Fenced {
-        current_epoch: i16,
-    },
+    Fenced { current_epoch: i16 },
     /// A sequence number was skipped, or repeated from beyond the deduplication window.
     #[error("sequence {got} is out of order, expected {expected}")]
     OutOfOrder {
@@ -292,14 +290,10 @@ pub enum Refusal {
     UnknownProducer,
     /// The partition has too many recently active producers.
     #[error("more than {max} producers wrote to the partition lately")]
-    TooManyProducers {
-        max: usize,
-    },
+    TooManyProducers { max: usize },
     /// The producer has too many unacknowledged batches.
     #[error("more than {max} unacknowledged batches of one producer")]
-    TooManyUnacked {
-        max: usize,
-    },
+    TooManyUnacked { max: usize },
     /// The ISR is smaller than the topic's minimum.
     #[error("{in_sync} replicas are in sync, the topic requires {min}")]
     NotEnoughReplicas {

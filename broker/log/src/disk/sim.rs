@@ -215,7 +215,10 @@ impl State {
             return;
         }
         let image = self.snapshot();
-        self.images.as_mut().expect("snapshots are being recorded").push(image);
+        self.images
+            .as_mut()
+            .expect("snapshots are being recorded")
+            .push(image);
     }
 
     fn existing(&mut self, path: &Path) -> &mut Content {

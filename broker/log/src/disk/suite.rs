@@ -71,7 +71,11 @@ fn an_absent_file_is_not_found(disk: &dyn Disk) {
     assert_eq!(kind(disk.list(path)), Some(io::ErrorKind::NotFound));
     assert_eq!(kind(disk.sync_dir(path)), Some(io::ErrorKind::NotFound));
     assert!(!disk.exists(path).expect("an existence check"));
-    assert!(!disk.exists(Path::new("no/parent")).expect("an existence check"));
+    assert!(
+        !disk
+            .exists(Path::new("no/parent"))
+            .expect("an existence check")
+    );
     create(disk, "absent");
     assert!(disk.exists(path).expect("an existence check"));
 }

@@ -57,7 +57,8 @@ impl SegmentIndex {
         if position.saturating_sub(u64::from(last.position)) >= self.interval_bytes && position > 0
         {
             self.push(Entry {
-                relative_offset: u32::try_from(relative_offset).expect("the segment rolls before this overflows"),
+                relative_offset: u32::try_from(relative_offset)
+                    .expect("the segment rolls before this overflows"),
                 position: u32::try_from(position).expect("the segment rolls before this overflows"),
                 max_before_ms: self.max_timestamp_ms,
             });

@@ -144,7 +144,9 @@ impl Replay<'_> {
         }
         for frame in &found {
             self.report.frames += 1;
-            let (path, file) = blocks.get(frame.block).expect("the frame was read from one of these blocks");
+            let (path, file) = blocks
+                .get(frame.block)
+                .expect("the frame was read from one of these blocks");
             let bytes = read(path, &**file, frame)?;
             for item in items(path, frame.position, &bytes)? {
                 let Item::Run(run) = item else { continue };
@@ -261,7 +263,10 @@ fn frames(
             continue;
         };
         if !head.is_known() {
-            let detail = format!("byte {at}: version {} was written by a newer release", head.version);
+            let detail = format!(
+                "byte {at}: version {} was written by a newer release",
+                head.version
+            );
             let path = path.to_owned();
             return Err(LogError::Damaged { path, detail });
         }

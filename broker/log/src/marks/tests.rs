@@ -60,10 +60,7 @@ fn a_shard_is_dirty_from_a_write_to_the_next_sync() {
     store.sync(shard).unwrap();
     assert!(!store.is_dirty(shard));
     write(&store, 0, 5).unwrap();
-    assert!(
-        !store.is_dirty(shard),
-        "an unchanged mark is not written"
-    );
+    assert!(!store.is_dirty(shard), "an unchanged mark is not written");
     store.remove(key(0)).unwrap();
     assert!(store.is_dirty(shard));
 }
@@ -286,7 +283,11 @@ fn with_both_slots_bad_a_partition_counts_as_lost_until_settled() {
         valid(100),
         MarkState::Lost,
     ];
-    assert_eq!(states(&store), lost, "the owner of the damaged slots is unknown");
+    assert_eq!(
+        states(&store),
+        lost,
+        "the owner of the damaged slots is unknown"
+    );
 
     // The engine opens its logs, rewrites their marks, and settles. A crash before that finds
     // either the loss or the mark.

@@ -49,7 +49,10 @@ fn an_append_to_a_full_disk_leaves_nothing_behind_and_may_be_tried_again() {
             }
         }
     }
-    assert!(log.segment_count() > 3, "segment rolls also hit the full disk");
+    assert!(
+        log.segment_count() > 3,
+        "segment rolls also hit the full disk"
+    );
     bench.disk.set_capacity(u64::MAX);
     bench.append(&mut log, &batch(1, 1));
     bench.sync(&mut log);

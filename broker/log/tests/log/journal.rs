@@ -542,7 +542,10 @@ fn no_more_segments_wait_for_a_checkpoint_than_may() {
     };
     let (journal, _) = Journal::open(disk, &bench.env.marks, 1, limits, 9).unwrap();
     let journal = Arc::new(journal);
-    assert!(!journal.write(0, &jobs).unwrap(), "one segment above the limit");
+    assert!(
+        !journal.write(0, &jobs).unwrap(),
+        "one segment above the limit"
+    );
     assert!(journal.write(0, &jobs[..1]).unwrap());
     assert!(journal.begin_checkpoint(0, false).is_none());
     assert!(journal.write(0, &jobs[..2]).unwrap());

@@ -329,7 +329,11 @@ fn epochs_of_what_is_in_the_tier_are_remembered() {
     assert_eq!(end_of(&log, 5), Some((EPOCH, Offset::new(180))));
     log.advance_start(Offset::new(180)).unwrap().run().unwrap();
     bench.begin(&mut log, 10);
-    assert_eq!(end_of(&log, 5), None, "the epochs of deleted records are dropped");
+    assert_eq!(
+        end_of(&log, 5),
+        None,
+        "the epochs of deleted records are dropped"
+    );
     assert_eq!(end_of(&log, 6), Some((LeaderEpoch(6), Offset::new(360))));
 }
 

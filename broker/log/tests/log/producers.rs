@@ -155,7 +155,11 @@ fn the_state_is_the_same_after_a_stop_a_crash_and_a_truncation() {
     let mut snapshots =
         files.filter(|path| path.extension().is_some_and(|kind| kind == "producers"));
     let later = |path: &PathBuf| path.file_stem().unwrap() > "00000000000000000150";
-    assert_eq!(snapshots.find(later), None, "no snapshot covers truncated records");
+    assert_eq!(
+        snapshots.find(later),
+        None,
+        "no snapshot covers truncated records"
+    );
     assert_eq!(checks(&log), kept);
     assert_eq!(checks(&bench.reopen(config(), false).0), kept);
 }

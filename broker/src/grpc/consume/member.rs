@@ -295,10 +295,7 @@ impl Member {
                 .into());
         }
         let resolved = self.broker.resolve(vec![Ok((partition, position))]).await;
-        let resolved = resolved
-            .into_iter()
-            .next()
-            .expect("one result per query");
+        let resolved = resolved.into_iter().next().expect("one result per query");
         Ok((key, resolved?.offset))
     }
 }

@@ -95,7 +95,10 @@ impl Shard {
             slot.inbox.push(Input::Abandon);
             self.touched.push(key);
             self.take_turns();
-            let slot = self.slots.remove(&key).expect("the slot was just looked up");
+            let slot = self
+                .slots
+                .remove(&key)
+                .expect("the slot was just looked up");
             if let Some(leader) = slot.role.leader() {
                 self.env.fetches.forget(leader, key);
             }

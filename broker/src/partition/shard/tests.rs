@@ -259,7 +259,11 @@ fn a_stop_does_not_wait_for_room() {
         bench.shard.send(Message::Stop { done });
         WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());
     });
-    assert_eq!(disk.read(Path::new("poisoned")), None, "the disk is not marked as failed");
+    assert_eq!(
+        disk.read(Path::new("poisoned")),
+        None,
+        "the disk is not marked as failed"
+    );
 }
 
 #[test]

@@ -273,7 +273,10 @@ async fn a_wrong_url_and_a_directory_in_use_are_refused_with_a_remedy() {
     old.settle(&["t"]).await;
     std::fs::write(dir.path().join("note.txt"), "mine").unwrap();
     let error = at(&bucket.url(), dir.path()).await;
-    assert!(error.contains("is not empty (it contains note.txt)"), "{error}");
+    assert!(
+        error.contains("is not empty (it contains note.txt)"),
+        "{error}"
+    );
     assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1);
     old.stop().await;
 }

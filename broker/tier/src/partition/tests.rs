@@ -150,7 +150,10 @@ fn segments_go_up_in_order_and_share_a_manifest() {
     assert_eq!(ranges(&first), [(0, 10), (10, 20)], "two at once");
     bench.finish(&first[1]);
     let actions = bench.plan(None, &log, 1);
-    assert!(writes(&actions).is_empty(), "the first upload has not finished");
+    assert!(
+        writes(&actions).is_empty(),
+        "the first upload has not finished"
+    );
     assert_eq!(ranges(&uploads(&actions)), [(20, 30)]);
     bench.finish(&first[0]);
     let write = writes(&bench.plan(None, &log, 2));
@@ -340,7 +343,11 @@ fn a_sweep_goes_by_the_time_as_of_which_the_head_is_known() {
         }
     };
     assert_eq!(as_of(GRACE_MS - 7, GRACE_MS), GRACE_MS - 7);
-    assert_eq!(as_of(u64::MAX, GRACE_MS), GRACE_MS, "a single broker's head is always current");
+    assert_eq!(
+        as_of(u64::MAX, GRACE_MS),
+        GRACE_MS,
+        "a single broker's head is always current"
+    );
 }
 
 #[test]

@@ -348,7 +348,9 @@ fn may_be_short(error: &opendal::Error) -> bool {
         "end is less than start",
     ];
     error.kind() == ErrorKind::RangeNotSatisfied
-        || words.iter().any(|pattern| error.message().contains(pattern))
+        || words
+            .iter()
+            .any(|pattern| error.message().contains(pattern))
 }
 
 fn meta(metadata: &Metadata) -> ObjectMeta {

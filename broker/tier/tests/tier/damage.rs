@@ -97,7 +97,11 @@ fn a_missing_object_loses_its_range_alone() {
     );
     let number = bench.head.unwrap().number;
     let found = block_on(bench.tier.find_time(KEY, number, at(0), 13, 1 << 20)).unwrap();
-    assert_eq!(found, Some((at(20), 20)), "a timestamp lookup skips the missing object");
+    assert_eq!(
+        found,
+        Some((at(20), 20)),
+        "a timestamp lookup skips the missing object"
+    );
 }
 
 #[test]

@@ -75,7 +75,11 @@ fn what_another_cluster_holds_stays_and_goes_when_it_is_released() {
     assert!(release(HOLDER));
     assert!(!release(HOLDER), "the hold is already released");
     bench.store.wait(FENCE_AGE_MS_MAX);
-    assert_eq!(sweep(&mut bench, &watch).unwrap().held, 3, "the other cluster's hold remains");
+    assert_eq!(
+        sweep(&mut bench, &watch).unwrap().held,
+        3,
+        "the other cluster's hold remains"
+    );
     assert!(block_on(bench.tier.release_hold(CLUSTER, other.cluster())).unwrap());
     bench.store.wait(FENCE_AGE_MS_MAX);
     let report = sweep(&mut bench, &watch).unwrap();

@@ -53,7 +53,10 @@ fn who_goes_on_beside_a_successor_deletes_nothing_of_it() {
         assert_eq!(bench.keys(), before);
         let now_ms = bench.store.now_ms();
         let head_checked = block_on(watch.check(&bench.tier, now_ms));
-        assert!(is_superseded(&head_checked), "a superseded process must not commit a head");
+        assert!(
+            is_superseded(&head_checked),
+            "a superseded process must not commit a head"
+        );
     }
 }
 
@@ -79,7 +82,11 @@ fn what_a_successor_writes_is_young_until_its_predecessor_has_looked() {
     bench.store.wait(FENCE_AGE_MS_MAX / 2 - 1);
     look(&bench).unwrap();
     let report = bench.sweep_as(&watch, head).unwrap();
-    assert_eq!((report.deleted, report.waiting), (0, 1), "the cached check still applies");
+    assert_eq!(
+        (report.deleted, report.waiting),
+        (0, 1),
+        "the cached check still applies"
+    );
     bench.store.wait(1);
     assert!(is_superseded(&look(&bench)));
 }
@@ -232,12 +239,18 @@ fn an_owner_that_a_version_for_one_broker_has_put_is_that_brokers() {
     let put = frame(*b"HWTN", &[8, 7]);
     let key = keys::owner(CLUSTER, 1);
     block_on(bench.tier.store().put_if_absent(&key, put.clone().into())).unwrap();
-    assert!(is_superseded(&bench.watch_of(6)), "an older process is superseded");
+    assert!(
+        is_superseded(&bench.watch_of(6)),
+        "an older process is superseded"
+    );
     let watch = bench.watch_of(8).unwrap();
     bench.look(&watch).unwrap();
     let key = keys::owner(CLUSTER, 3);
     block_on(bench.tier.store().put_if_absent(&key, put.into())).unwrap();
-    assert!(is_superseded(&bench.look(&watch)), "the old process is still running on another host");
+    assert!(
+        is_superseded(&bench.look(&watch)),
+        "the old process is still running on another host"
+    );
 }
 
 #[test]

@@ -114,7 +114,11 @@ fn what_two_objects_hold_counts_once() {
     planted::plant(Some(Bug::RetainCountsOverlap));
     let start = bench.retain(0, None, kept, 0);
     planted::plant(None);
-    assert_eq!(start, Some(at(10)), "the bug retains less than the configured size");
+    assert_eq!(
+        start,
+        Some(at(10)),
+        "the bug retains less than the configured size"
+    );
 }
 
 #[test]

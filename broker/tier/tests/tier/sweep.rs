@@ -84,7 +84,11 @@ fn a_sweep_that_was_held_up_deletes_nothing() {
     planted::plant(Some(Bug::SweepHeldUp));
     let swept = bench.sweep(&job);
     planted::plant(None);
-    assert_eq!(swept.unwrap().deleted, 1, "the bug deletes a referenced object");
+    assert_eq!(
+        swept.unwrap().deleted,
+        1,
+        "the bug deletes a referenced object"
+    );
 }
 
 #[test]

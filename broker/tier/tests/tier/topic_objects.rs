@@ -56,7 +56,11 @@ fn all_but_the_newest_few_go_once_they_are_older_than_the_grace() {
         bench.change_topic(revision);
     }
     let report = bench.trim();
-    assert_eq!((report.deleted, report.waiting), (1, 1), "one is within the grace period");
+    assert_eq!(
+        (report.deleted, report.waiting),
+        (1, 1),
+        "one is within the grace period"
+    );
     bench.store.wait(GRACE_MS + 1);
     assert_eq!(bench.trim().deleted, 1);
     bench.store.wait(GRACE_MS + 1);

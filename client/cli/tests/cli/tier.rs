@@ -159,7 +159,10 @@ impl TopicService for Shared {
     ) -> Result<Response<v1::UpdateTopicResponse>, Status> {
         let request = request.into_inner();
         let wanted = request.topic.unwrap_or_default();
-        assert_eq!(wanted.revision, 7, "the update must be conditional on the previewed revision");
+        assert_eq!(
+            wanted.revision, 7,
+            "the update must be conditional on the previewed revision"
+        );
         let config = wanted.config.unwrap_or_default();
         if !request.validate_only {
             *self.config.lock().expect("nobody panicked") = config;

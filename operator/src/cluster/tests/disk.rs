@@ -125,7 +125,11 @@ async fn a_growth_that_the_driver_has_given_up_is_for_a_person() {
         json!([{"type": "ControllerResizeError", "status": "True", "message": "over quota"}]);
     status.conditions = serde_json::from_value(condition).unwrap();
     let (writes, _) = resized(given_up.clone(), "200Gi", "300Gi").await;
-    assert_eq!(writes.len(), 1, "the infeasible request is lowered to a feasible size");
+    assert_eq!(
+        writes.len(),
+        1,
+        "the infeasible request is lowered to a feasible size"
+    );
     let (writes, verdict) = resized(given_up, "20Ti", "20Ti").await;
     assert!(writes.is_empty(), "{writes:?}");
     assert_eq!(verdict.reason(), Reason::ClaimNotResizable);

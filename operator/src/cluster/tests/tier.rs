@@ -124,7 +124,11 @@ fn a_tier_that_no_storage_has_answered_for_is_corrected_and_one_in_use_stays() {
         assert_eq!(judge(declared, None), Ok(()));
     }
     let in_use = Some("s3://logs");
-    assert_eq!(judge(&with_tier(&way), in_use), Ok(()), "the region may change");
+    assert_eq!(
+        judge(&with_tier(&way), in_use),
+        Ok(()),
+        "the region may change"
+    );
     for (declared, words) in [
         (&removed, ["spec.tier is not set", "set spec.tier again"]),
         (

@@ -139,7 +139,10 @@ impl World {
                 return is_stopped;
             }
         }
-        panic!("the cluster does not converge: {:#}", self.objects[CLUSTER]["status"]);
+        panic!(
+            "the cluster does not converge: {:#}",
+            self.objects[CLUSTER]["status"]
+        );
     }
 
     /// Formats each member as `pod=id@rack`.

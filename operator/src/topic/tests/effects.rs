@@ -95,7 +95,10 @@ impl Brokers for Fake {
     ) -> Answer<v1::Topic> {
         let before = self.known.lock().unwrap().replace(self.log.events());
         assert_eq!(before, None, "the update is requested once");
-        assert_eq!(topic.revision, 41, "the update targets the announced revision");
+        assert_eq!(
+            topic.revision, 41,
+            "the update targets the announced revision"
+        );
         answer(Fake::topic_with(topic.config.unwrap()))
     }
 

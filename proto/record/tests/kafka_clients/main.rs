@@ -30,7 +30,7 @@ fn batch_of(
 }
 
 #[test]
-fn batches_of_the_java_client_read_as_it_wrote_them() {
+fn batches_of_the_java_client_decode_to_what_it_wrote() {
     let dir = Vectors::committed_dir();
     let vectors = Vectors::load(&dir);
     assert_eq!(vectors.batches.len(), 21);
@@ -56,12 +56,12 @@ fn batches_of_the_java_client_read_as_it_wrote_them() {
             .records_named(&expected.records)
             .into_iter()
             .zip(0..)
-            .map(|(mut record, place)| {
+            .map(|(mut record, index)| {
                 if expected.append_time {
                     record.timestamp_ms = expected.max_timestamp_ms;
                 }
                 StoredRecord {
-                    offset: batch.header().base_offset.plus(place),
+                    offset: batch.header().base_offset.plus(index),
                     record,
                 }
             })
@@ -71,19 +71,19 @@ fn batches_of_the_java_client_read_as_it_wrote_them() {
 }
 
 #[test]
-fn uncompressed_batches_are_the_java_clients_byte_for_byte() {
+fn uncompressed_batches_match_the_java_clients_byte_for_byte() {
     let dir = Vectors::committed_dir();
     let vectors = Vectors::load(&dir);
     for name in ["corners", "large", "many"] {
         let ours = batch_of(Compression::None, None, &vectors.records_named(name))
             .stamped(Offset::ZERO, LeaderEpoch::UNSTAMPED);
-        let theirs = fs::read(dir.join(format!("{name}-none.batch"))).expect("the vector is there");
-        assert!(ours.bytes() == &theirs, "{name}");
+        let java = fs::read(dir.join(format!("{name}-none.batch"))).expect("the vector is there");
+        assert!(ours.bytes() == &java, "{name}");
     }
 }
 
 #[test]
-fn keys_land_where_the_java_client_puts_them() {
+fn keys_map_to_the_same_partitions_as_in_the_java_client() {
     let vectors = Vectors::load(&Vectors::committed_dir());
     assert_eq!(vectors.partitions.len(), 40);
     for PartitionVector {
@@ -102,7 +102,7 @@ fn keys_land_where_the_java_client_puts_them() {
 fn the_java_client_reads_our_batches() {
     let dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kafka-clients");
     fs::create_dir_all(&dir).expect("the directory can be made");
-    write_ours(&dir);
+    write_own_batches(&dir);
     let project = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clients/kafka-vectors");
     let output = Command::new("mvn")
         .args(["-q", "-B", "compile", "exec:java"])
@@ -110,16 +110,16 @@ fn the_java_client_reads_our_batches() {
         .current_dir(project)
         .output()
         .expect("Maven is missing: install it with `apt-get install default-jdk maven`");
-    let said = String::from_utf8_lossy(&output.stdout);
+    let stdout = String::from_utf8_lossy(&output.stdout);
     assert!(
-        output.status.success() && said.contains("verified 17 batches"),
+        output.status.success() && stdout.contains("verified 17 batches"),
         "{output:?}"
     );
 }
 
 /// Writes the committed records as our own batches, covering all header fields that this crate
 /// writes.
-fn write_ours(dir: &Path) {
+fn write_own_batches(dir: &Path) {
     let mut ours = Vectors::load(&Vectors::committed_dir());
     ours.made_by = "headwater-record".to_owned();
     ours.batches.clear();

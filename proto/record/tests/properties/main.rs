@@ -1,6 +1,6 @@
 //! Properties of all batches and of malformed input.
 
-mod hostile;
+mod malformed;
 mod oracle;
 mod strategy;
 
@@ -15,10 +15,10 @@ fn read(batch: &Batch) -> Vec<Record> {
     let stored = batch
         .records(DECODED_BYTES_MAX)
         .expect("an own batch decodes");
-    let places = stored.iter().map(|stored| stored.offset);
+    let offsets = stored.iter().map(|stored| stored.offset);
     assert!(
-        places.eq((0..)
-            .map(|place| batch.header().base_offset.plus(place))
+        offsets.eq((0..)
+            .map(|index| batch.header().base_offset.plus(index))
             .take(stored.len()))
     );
     stored.into_iter().map(|stored| stored.record).collect()

@@ -28,7 +28,7 @@ fn their_codec(codec: Compression) -> theirs::Compression {
     }
 }
 
-fn to_theirs(record: &Record, place: i32, producer: Option<ProducerIdentity>) -> theirs::Record {
+fn to_theirs(record: &Record, index: i32, producer: Option<ProducerIdentity>) -> theirs::Record {
     let base_sequence = producer.map_or(0, |producer| producer.base_sequence);
     theirs::Record {
         transactional: false,
@@ -38,8 +38,8 @@ fn to_theirs(record: &Record, place: i32, producer: Option<ProducerIdentity>) ->
         producer_id: producer.map_or(-1, |producer| producer.id),
         producer_epoch: producer.map_or(-1, |producer| producer.epoch),
         timestamp_type: theirs::TimestampType::Creation,
-        offset: i64::from(place),
-        sequence: base_sequence.wrapping_add(place),
+        offset: i64::from(index),
+        sequence: base_sequence.wrapping_add(index),
         timestamp: record.timestamp_ms,
         key: record.key.clone(),
         value: record.value.clone(),
@@ -91,7 +91,7 @@ proptest! {
         let theirs: Vec<theirs::Record> = records
             .iter()
             .zip(0..)
-            .map(|(record, place)| to_theirs(record, place, producer))
+            .map(|(record, index)| to_theirs(record, index, producer))
             .collect();
         let options = RecordEncodeOptions { version: 2, compression: their_codec(codec) };
         let mut bytes = BytesMut::new();

@@ -81,7 +81,10 @@ fn values_yaml_has_a_comment_for_each_value() {
             let block = block.join(" ").replace('`', "");
             block == comment.replace('\n', " ")
         });
-        assert!(agrees, "values.yaml lacks this comment for {path}: {comment}");
+        assert!(
+            agrees,
+            "values.yaml lacks this comment for {path}: {comment}"
+        );
     }
 }
 

@@ -69,7 +69,10 @@ impl Shares<'_> {
     }
 
     fn take(&mut self, member: usize, topic: usize) -> u32 {
-        let share = self.shares.get_mut(&member).expect("every member has an entry");
+        let share = self
+            .shares
+            .get_mut(&member)
+            .expect("every member has an entry");
         let partitions = share
             .partitions
             .get_mut(&topic)

@@ -210,7 +210,10 @@ impl Coordinator {
         let can_skip_assignment = join.can_skip_assignment;
         let mut member = group.members.remove(&old).expect("the member exists");
         if let Some(waiting) = member.waiting.take() {
-            let instance = join.instance.clone().expect("a static member has an instance id");
+            let instance = join
+                .instance
+                .clone()
+                .expect("a static member has an instance id");
             let current = id.clone();
             let fenced = Refusal::FencedInstance { instance, current };
             self.end_waiting(key, waiting, Err(fenced));

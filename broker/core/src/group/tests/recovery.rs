@@ -118,10 +118,7 @@ fn a_successor_knows_the_same_wherever_the_coordinator_stops() {
             bench.log_start
         })
         .collect();
-    assert!(
-        starts.len() >= 3,
-        "all groups were rewritten several times"
-    );
+    assert!(starts.len() >= 3, "all groups were rewritten several times");
     assert_eq!(
         bench.replay(Offset::ZERO).groups.bytes(),
         bench.coordinator.groups.bytes()

@@ -18,8 +18,13 @@ const MAGIC: &[u8; 8] = b"HWIDENTY";
 /// A failure to decode the identity file.
 pub(super) enum FileError {
     /// Written by a newer version.
-    Newer { version: u32 },
-    Damaged { position: usize, detail: String },
+    Newer {
+        version: u32,
+    },
+    Damaged {
+        position: usize,
+        detail: String,
+    },
 }
 
 pub(super) fn encode(state: &State) -> Vec<u8> {

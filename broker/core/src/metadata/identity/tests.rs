@@ -98,8 +98,9 @@ fn a_directory_stays_with_its_broker() {
         .confirm(id(2), BrokerId(2))
         .unwrap_err()
         .to_string();
-    let expected =
-        format!("identity is damaged at byte 0: the file names broker 1, but the metadata names broker 2; {REMEDY}");
+    let expected = format!(
+        "identity is damaged at byte 0: the file names broker 1, but the metadata names broker 2; {REMEDY}"
+    );
     assert_eq!(error, expected);
     assert_eq!(open(&disk).incarnations(), [id(1), id(2)]);
 }

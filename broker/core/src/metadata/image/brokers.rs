@@ -25,7 +25,11 @@ impl Image {
         register: &RegisterBroker,
     ) -> Result<Registered, Refused> {
         let Some(&incarnation) = register.incarnations.last() else {
-            return Err(invalid("incarnations", "", "include the incarnation of this start"));
+            return Err(invalid(
+                "incarnations",
+                "",
+                "include the incarnation of this start",
+            ));
         };
         if let Some(broker) = self.retired(register.storage) {
             return Err(Refused::BrokerRetired { broker });

@@ -83,7 +83,9 @@ impl Image {
         durability: Durability,
     ) {
         let PartitionKey { topic, index } = change.partition;
-        let topic = self.topic_mut(TopicId(topic)).expect("the change was validated");
+        let topic = self
+            .topic_mut(TopicId(topic))
+            .expect("the change was validated");
         let topic = Arc::make_mut(topic);
         let mut members: Vec<_> = change.in_sync.iter().map(|member| member.broker).collect();
         members.push(leader);

@@ -43,10 +43,12 @@ impl Image {
             let topic = Arc::make_mut(topic.expect("the partition exists"));
             let rule = ElectionRule::of(topic, durability);
             let partition = topic.partitions.get_mut(key.index as usize);
-            partition.expect("the partition exists").change(|partition| {
-                partition.last_known.insert(broker, Some(end));
-                partition.elect(&live, rule);
-            });
+            partition
+                .expect("the partition exists")
+                .change(|partition| {
+                    partition.last_known.insert(broker, Some(end));
+                    partition.elect(&live, rule);
+                });
             applied = Applied::LogEndsKnown;
         }
         Ok(applied)

@@ -48,7 +48,9 @@ impl Image {
         let mut held: BTreeMap<BrokerId, usize> =
             self.brokers().map(|it| (it.id, it.replicas)).collect();
         for (key, target) in &targets {
-            let partition = self.partition(*key).expect("the reassignment was validated");
+            let partition = self
+                .partition(*key)
+                .expect("the reassignment was validated");
             for new in target.iter().filter(|id| !partition.replicas.contains(id)) {
                 let held = held.entry(*new).or_default();
                 *held += 1;
@@ -61,7 +63,9 @@ impl Image {
         let (before, level) = (self.clone(), self.feature_level);
         let mut resized = BTreeSet::new();
         for (key, target) in targets {
-            let partition = self.partition_mut(key).expect("the reassignment was validated");
+            let partition = self
+                .partition_mut(key)
+                .expect("the reassignment was validated");
             if target.len() != partition.final_replicas().len() {
                 resized.insert(TopicId(key.topic));
             }

@@ -47,7 +47,9 @@ impl Image {
             let Some(Election::Winner(winner)) = self.election(key, elect.kind) else {
                 continue;
             };
-            let partition = self.partition_mut(key).expect("a partition with a winner exists");
+            let partition = self
+                .partition_mut(key)
+                .expect("a partition with a winner exists");
             partition.change(|partition| match elect.kind {
                 ElectionKind::Preferred => partition.lead_by_preferred(&live),
                 ElectionKind::Unclean => partition.lead_alone(winner),

@@ -214,7 +214,10 @@ impl Image {
         }
         self.count_replicas(holders(&added), usize::saturating_add);
         let revision = self.next_revision();
-        let topic = self.topics.get_mut(&name).expect("the id index matches the topics");
+        let topic = self
+            .topics
+            .get_mut(&name)
+            .expect("the id index matches the topics");
         let topic = Arc::make_mut(topic);
         topic.partitions.extend(added);
         topic.config = config.clone();
@@ -237,7 +240,10 @@ impl Image {
             .clone();
         let heads = self.tier_heads(&name);
         self.check_new_tombstone(heads.len())?;
-        let topic = self.topics.remove(&name).expect("the id index matches the topics");
+        let topic = self
+            .topics
+            .remove(&name)
+            .expect("the id index matches the topics");
         self.names.remove(&id);
         self.count_replicas(holders(&topic.partitions), usize::saturating_sub);
         // Queued moves may have been waiting for this topic's replicas to catch up.

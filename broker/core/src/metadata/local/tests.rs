@@ -495,7 +495,11 @@ fn after_a_failed_sync_nothing_more_is_accepted() {
             backend.propose(command),
             Err(MetadataError::Failed)
         ));
-        assert_eq!(backend.image(), &before, "changes that may be lost are not published");
+        assert_eq!(
+            backend.image(),
+            &before,
+            "changes that may be lost are not published"
+        );
     }
 }
 

@@ -479,7 +479,10 @@ impl Cluster {
     fn check(&mut self, context: &Context, broker: u32) {
         let node = self.nodes.get_mut(&broker).unwrap();
         let quorum = node.quorum.as_ref().unwrap();
-        assert!(quorum.applied >= node.applied, "the applied index never decreases");
+        assert!(
+            quorum.applied >= node.applied,
+            "the applied index never decreases"
+        );
         node.applied = quorum.applied;
         if let Some(informed_ms) = quorum.status(context).informed_ms {
             let before = self.committed_at.range(..informed_ms).next_back();

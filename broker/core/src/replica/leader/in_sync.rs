@@ -311,7 +311,10 @@ mod tests {
         in_sync.stored(SECOND, at(20), at(20), 92_000);
         assert_eq!(in_sync.ask(at(10), 101_000), None);
         assert_eq!(in_sync.ask(at(10), 101_001), Some(vec![SECOND]));
-        assert!(in_sync.is_awaited(at(10)), "the metadata must confirm the change");
+        assert!(
+            in_sync.is_awaited(at(10)),
+            "the metadata must confirm the change"
+        );
         assert_eq!(in_sync.least_stored_end(at(20)), at(10));
         in_sync.change(2, &[SECOND], &[THIRD], at(20), 101_002);
         assert_eq!(in_sync.least_stored_end(at(20)), at(20));

@@ -22,7 +22,11 @@ fn a_follower_that_has_all_is_asked_for_once_and_again_on_each_tick() {
     };
     assert_eq!(leader.asked.take(), Some(asked.clone()));
     leader.write(1);
-    assert_eq!(leader.replica.high_watermark(), at(3), "commits already wait for the follower");
+    assert_eq!(
+        leader.replica.high_watermark(),
+        at(3),
+        "commits already wait for the follower"
+    );
     leader.finish(Input::Tick);
     assert_eq!(leader.asked.take(), Some(asked));
     leader.lead_with(1, &[FOLLOWER], &[]);

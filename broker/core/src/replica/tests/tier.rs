@@ -383,7 +383,9 @@ fn what_a_stop_kept_from_being_reclaimed_goes_at_the_next_start() {
         _ => None,
     });
     // The broker stops after the start has moved, but before the segments are unlinked.
-    job.expect("all sealed segments can be dropped").run().unwrap();
+    job.expect("all sealed segments can be dropped")
+        .run()
+        .unwrap();
     let disk = bench.disk.clone();
     drop(bench);
     let mut bench = Bench::open(disk, tiered());

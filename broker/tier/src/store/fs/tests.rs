@@ -99,7 +99,11 @@ fn check_every_stop(key: &str, bytes: &Bytes, act: impl Fn(&FsStore) -> Result<(
         let mut after = disk.crash(survival);
         for owner in 2..4 {
             let store = open_as(&after, owner);
-            assert_eq!(whole(&store, key).unwrap(), bytes, "acknowledged, {survival:?}");
+            assert_eq!(
+                whole(&store, key).unwrap(),
+                bytes,
+                "acknowledged, {survival:?}"
+            );
             after = after.crash(survival);
         }
     }

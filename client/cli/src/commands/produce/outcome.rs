@@ -27,7 +27,11 @@ impl Report<'_> {
 
     /// Describes the first produce failure and the state of the other records.
     pub(super) fn failure(&self) -> Failure {
-        let (line, error) = self.sent.failure.as_ref().expect("the caller has checked for a failure");
+        let (line, error) = self
+            .sent
+            .failure
+            .as_ref()
+            .expect("the caller has checked for a failure");
         let failure = Failure::from_client(&format!("send records to {}", self.topic), error);
         let why = format!("line {line}: {error}");
         self.explain(failure.why(why))

@@ -237,7 +237,11 @@ fn after_a_power_cut_the_log_that_reaches_furthest_leads_once_all_have_told() {
     assert_eq!(awaited(&image, 1), 1);
     assert_eq!(tell(&mut image, 1, 0, 70), Applied::LogEndsKnown);
     assert_eq!((awaited(&image, 1), awaited(&image, 3)), (0, 1));
-    assert_eq!(tell(&mut image, 1, 0, 99), Applied::Nothing, "already reported");
+    assert_eq!(
+        tell(&mut image, 1, 0, 99),
+        Applied::Nothing,
+        "already reported"
+    );
     tell(&mut image, 2, 0, 80);
     assert_eq!(state(&image), nobody, "the third may have more");
 

@@ -97,7 +97,10 @@ fn a_log_that_does_not_open_gives_way_to_any_complete_one_and_is_never_discarded
     fence(&mut image, 3);
     fence(&mut image, 2);
     assert_eq!(state(&image), "led by 1 under 0, in sync [1], eligible [2]");
-    assert!(!report(&mut image, 1, Unopened), "no replica could take over");
+    assert!(
+        !report(&mut image, 1, Unopened),
+        "no replica could take over"
+    );
     unfence(&mut image, 2);
     assert!(report(&mut image, 1, Unopened));
     assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible []");

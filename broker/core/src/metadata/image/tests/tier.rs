@@ -357,7 +357,11 @@ fn an_image_of_before_the_tier_takes_nothing_of_it_until_its_level_is_raised() {
         refused(&image, command, "FEATURE_LEVEL_TOO_LOW", message);
     }
     create_topic(&mut image, "plain", 8, 1);
-    assert_eq!(image.feature_level(), 1, "other commands still work at the old level");
+    assert_eq!(
+        image.feature_level(),
+        1,
+        "other commands still work at the old level"
+    );
 
     let raise = |level| Command::RaiseFeatureLevel { level };
     let message = "feature level 2 is above 1, the highest that all brokers support; upgrade them";

@@ -9,7 +9,7 @@ use crate::DECODED_BYTES_MAX;
 use crate::strategy::{CODECS, batch_of, codec, records};
 
 /// Fixes the length and CRC to match the bytes, so that the later checks are reached.
-fn sealed(mut bytes: Vec<u8>) -> Bytes {
+fn with_valid_crc(mut bytes: Vec<u8>) -> Bytes {
     let length = (bytes.len() - 12) as i32;
     bytes[8..12].copy_from_slice(&length.to_be_bytes());
     let crc = crc32c::crc32c(&bytes[21..]);
@@ -17,8 +17,8 @@ fn sealed(mut bytes: Vec<u8>) -> Bytes {
     bytes.into()
 }
 
-fn read_sealed(bytes: Vec<u8>) -> Result<usize, RecordError> {
-    let batch = Batch::verify(sealed(bytes), usize::MAX)?;
+fn decode_with_valid_crc(bytes: Vec<u8>) -> Result<usize, RecordError> {
+    let batch = Batch::verify(with_valid_crc(bytes), usize::MAX)?;
     let records = batch.records(DECODED_BYTES_MAX);
     let (bytes_max, window_bytes_max) = (DECODED_BYTES_MAX, usize::MAX);
     // Every batch that passes validation must be decodable by a consumer.
@@ -53,14 +53,14 @@ fn some_records() -> Vec<Record> {
 }
 
 #[test]
-fn a_flipped_bit_is_found_wherever_the_crc_looks() {
+fn a_flipped_bit_is_detected_wherever_the_crc_covers() {
     for codec in CODECS {
         let batch = batch_of(codec, None, &some_records());
         for at in 0..batch.bytes().len() {
             for bit in 0..8 {
                 let mut bytes = batch.bytes().to_vec();
                 bytes[at] ^= 1 << bit;
-                let walked = batches(bytes.clone().into()).next();
+                let iterated = batches(bytes.clone().into()).next();
                 let verified = Batch::verify(bytes.into(), usize::MAX);
                 let outside_crc = matches!(at, 0..8 | 12..16);
                 let sign_of_offset = (at, bit) == (0, 7);
@@ -70,7 +70,7 @@ fn a_flipped_bit_is_found_wherever_the_crc_looks() {
                     "{codec} {at}.{bit}"
                 );
                 assert_eq!(
-                    matches!(walked, Some(Ok(_))),
+                    matches!(iterated, Some(Ok(_))),
                     verified.is_ok(),
                     "{codec} {at}.{bit}"
                 );
@@ -80,35 +80,35 @@ fn a_flipped_bit_is_found_wherever_the_crc_looks() {
 }
 
 #[test]
-fn a_flipped_bit_under_a_fitting_crc_never_panics() {
+fn a_flipped_bit_with_a_matching_crc_never_panics() {
     for codec in CODECS {
         let batch = batch_of(codec, None, &some_records());
-        let mut refused = 0;
+        let mut rejected = 0;
         for at in 0..batch.bytes().len() {
             for bit in 0..8 {
                 let mut bytes = batch.bytes().to_vec();
                 bytes[at] ^= 1 << bit;
-                refused += usize::from(read_sealed(bytes).is_err());
+                rejected += usize::from(decode_with_valid_crc(bytes).is_err());
             }
         }
-        assert!(refused > 100, "{codec}: only {refused} refused");
+        assert!(rejected > 100, "{codec}: only {rejected} refused");
     }
 }
 
 #[test]
-fn every_cut_is_refused() {
+fn every_truncation_is_rejected() {
     for codec in CODECS {
         let batch = batch_of(codec, None, &some_records());
         for size in 0..batch.bytes().len() {
-            let cut = Batch::verify(batch.bytes().slice(..size), usize::MAX);
+            let truncated = Batch::verify(batch.bytes().slice(..size), usize::MAX);
             assert!(
-                matches!(cut, Err(RecordError::Truncated { .. })),
+                matches!(truncated, Err(RecordError::Truncated { .. })),
                 "{codec} {size}"
             );
             if size >= BatchHeader::SIZE_BYTES {
                 // The truncation may remove only a codec's end mark or checksum, after the last
                 // record.
-                let resealed = read_sealed(batch.bytes()[..size].to_vec());
+                let resealed = decode_with_valid_crc(batch.bytes()[..size].to_vec());
                 assert!(matches!(resealed, Err(_) | Ok(4)), "{codec} {size}");
             }
         }
@@ -135,7 +135,7 @@ proptest! {
         bytes[23..27].copy_from_slice(&(count - 1).to_be_bytes());
         bytes[57..61].copy_from_slice(&count.to_be_bytes());
         bytes.put_slice(&noise);
-        let _ = read_sealed(bytes);
+        let _ = decode_with_valid_crc(bytes);
     }
 
     #[test]
@@ -150,6 +150,6 @@ proptest! {
         let at = 61 + at.index(bytes.len() - 61);
         let end = (at + replaced).min(bytes.len());
         bytes.splice(at..end, noise);
-        let _ = read_sealed(bytes);
+        let _ = decode_with_valid_crc(bytes);
     }
 }
