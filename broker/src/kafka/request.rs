@@ -17,7 +17,9 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
     }
     let response = match request {
         Request::Fetch(request) => return fetch::fetch(caller, request).await,
-        Request::ApiVersions(_) => Response::ApiVersions(ApiVersionsResponse::to(header.version)),
+        Request::ApiVersions(_) => {
+            Response::ApiVersions(ApiVersionsResponse::for_version(header.version))
+        }
         Request::Metadata(request) => {
             Response::Metadata(metadata::metadata(caller, header.version, request).await)
         }

@@ -6,22 +6,22 @@ use crate::{ApiKey, ErrorCode};
 impl ApiVersionsResponse {
     /// Builds the response to a request of this version, listing all supported APIs. If the version
     /// is unsupported, lists the supported `ApiVersions` versions so that the client can retry.
-    pub fn to(version: i16) -> ApiVersionsResponse {
+    pub fn for_version(version: i16) -> ApiVersionsResponse {
         if ApiKey::ApiVersions.versions().contains(&version) {
             return ApiVersionsResponse {
-                api_keys: ApiKey::ALL.into_iter().map(announced).collect(),
+                api_keys: ApiKey::ALL.into_iter().map(advertised).collect(),
                 ..Default::default()
             };
         }
         ApiVersionsResponse {
             error_code: ErrorCode::UnsupportedVersion.into(),
-            api_keys: vec![announced(ApiKey::ApiVersions)],
+            api_keys: vec![advertised(ApiKey::ApiVersions)],
             ..Default::default()
         }
     }
 }
 
-fn announced(api: ApiKey) -> ApiVersion {
+fn advertised(api: ApiKey) -> ApiVersion {
     let versions = api.versions();
     ApiVersion {
         api_key: api as i16,

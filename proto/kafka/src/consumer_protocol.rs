@@ -58,7 +58,7 @@ mod tests {
     use crate::messages::consumer_protocol_assignment::TopicPartition;
 
     #[test]
-    fn subscriptions_of_all_versions_are_read_and_later_ones_as_the_last_known() {
+    fn all_subscription_versions_decode_and_newer_ones_as_the_last_known() {
         let subscription = reference::ConsumerProtocolSubscription::default()
             .with_topics(vec![StrBytes::from_static_str("orders")]);
         for version in [0, 1, 2, 3, 9] {
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn an_assignment_is_read_by_others_as_it_was_written() {
+    fn an_assignment_round_trips_through_the_reference_codec() {
         let assignment = ConsumerProtocolAssignment {
             assigned_partitions: vec![TopicPartition {
                 topic: "orders".into(),

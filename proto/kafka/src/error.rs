@@ -40,20 +40,20 @@ pub struct CodecError {
 #[non_exhaustive]
 pub enum Problem {
     /// The frame ends too early.
-    #[error("{needed} bytes are needed and {left} left")]
-    Cut {
+    #[error("{needed} bytes are needed and {remaining} left")]
+    Truncated {
         /// Size of the field.
         needed: usize,
         /// Bytes remaining in the frame.
-        left: usize,
+        remaining: usize,
     },
     /// A list has more elements than the rest of the frame can hold.
-    #[error("a list of {count} elements has {left} bytes left")]
+    #[error("a list of {count} elements has {remaining} bytes left")]
     Count {
         /// The declared element count.
         count: usize,
         /// Bytes remaining in the frame.
-        left: usize,
+        remaining: usize,
     },
     /// The decoded lists would use too much memory for the size of the frame.
     #[error(
@@ -79,7 +79,7 @@ pub enum Problem {
     NotUtf8,
     /// A varint is longer than 5 bytes.
     #[error("its length takes more than 5 bytes")]
-    EndlessNumber,
+    VarintTooLong,
 }
 
 impl CodecError {

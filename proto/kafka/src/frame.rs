@@ -70,38 +70,38 @@ mod tests {
 
     const PRODUCE_BYTES_MAX: usize = 10 << 20;
 
-    fn judge(head: &[u8; HEAD_BYTES]) -> Result<usize, FrameError> {
+    fn validate(head: &[u8; HEAD_BYTES]) -> Result<usize, FrameError> {
         frame_bytes(*head, PRODUCE_BYTES_MAX)
     }
 
     #[test]
     fn only_a_produce_request_may_be_large() {
-        assert_eq!(judge(&[0, 0x90, 0, 0, 0, 0, 0, 12]), Ok(9 << 20));
+        assert_eq!(validate(&[0, 0x90, 0, 0, 0, 0, 0, 12]), Ok(9 << 20));
         let (bytes, max) = (9 << 20, PLAIN_FRAME_BYTES_MAX);
-        let fetch = judge(&[0, 0x90, 0, 0, 0, 1, 0, 12]);
+        let fetch = validate(&[0, 0x90, 0, 0, 0, 1, 0, 12]);
         assert_eq!(fetch, Err(FrameError::TooLarge { bytes, max, key: 1 }));
         let (bytes, max) = (0xa0_00_01, PRODUCE_BYTES_MAX);
-        let produce = judge(&[0, 0xa0, 0, 1, 0, 0, 0, 12]);
+        let produce = validate(&[0, 0xa0, 0, 1, 0, 0, 0, 12]);
         assert_eq!(produce, Err(FrameError::TooLarge { bytes, max, key: 0 }));
     }
 
     #[test]
-    fn a_length_below_that_of_a_header_is_refused() {
-        assert_eq!(judge(&[0, 0, 0, 10, 0, 18, 0, 0]), Ok(10));
+    fn a_length_below_that_of_a_header_is_rejected() {
+        assert_eq!(validate(&[0, 0, 0, 10, 0, 18, 0, 0]), Ok(10));
         assert_eq!(
-            judge(&[0, 0, 0, 9, 0, 18, 0, 0]),
+            validate(&[0, 0, 0, 9, 0, 18, 0, 0]),
             Err(FrameError::TooShort { length: 9 })
         );
         let negative = Err(FrameError::TooShort { length: -1 });
-        assert_eq!(judge(&[0xff, 0xff, 0xff, 0xff, 0, 18, 0, 0]), negative);
+        assert_eq!(validate(&[0xff, 0xff, 0xff, 0xff, 0, 18, 0, 0]), negative);
     }
 
     #[test]
     fn other_protocols_are_recognised() {
-        assert_eq!(judge(b"GET / HT"), Err(FrameError::Http));
-        assert_eq!(judge(b"POST /v1"), Err(FrameError::Http));
-        assert_eq!(judge(b"PRI * HT"), Err(FrameError::Http2));
+        assert_eq!(validate(b"GET / HT"), Err(FrameError::Http));
+        assert_eq!(validate(b"POST /v1"), Err(FrameError::Http));
+        assert_eq!(validate(b"PRI * HT"), Err(FrameError::Http2));
         // A TLS ClientHello record: type, version and length, then the message.
-        assert_eq!(judge(&[0x16, 3, 1, 2, 0, 1, 0, 1]), Err(FrameError::Tls));
+        assert_eq!(validate(&[0x16, 3, 1, 2, 0, 1, 0, 1]), Err(FrameError::Tls));
     }
 }

@@ -15,7 +15,7 @@ pub const LIST_BYTES_PER_BYTE: usize = 8;
 pub const LIST_BYTES_MAX: usize = 8 << 20;
 
 /// Extra list memory allowed for any message, for short messages with shorter names.
-pub const LIST_BYTES_FREE: usize = 64 << 10;
+pub const LIST_BYTES_BASE: usize = 64 << 10;
 
 /// Response values up to this size are copied into the frame, which is cheaper than a separate
 /// buffer.

@@ -7,14 +7,14 @@ use bytes::Bytes;
 use bytes_utils::Str;
 
 use crate::error::{CodecError, Problem};
-use crate::limits::{LIST_BYTES_FREE, LIST_BYTES_MAX, LIST_BYTES_PER_BYTE, STRING_BYTES_MAX};
+use crate::limits::{LIST_BYTES_BASE, LIST_BYTES_MAX, LIST_BYTES_PER_BYTE, STRING_BYTES_MAX};
 use crate::wire::{Tagged, Wire, read};
 
 /// Decodes fields from a frame. Every length is checked against the remaining bytes before it is
 /// used.
 pub(crate) struct Reader {
     frame: Bytes,
-    at: usize,
+    position: usize,
     /// End of the frame, or of the tagged field being read.
     end: usize,
     version: i16,
@@ -28,7 +28,7 @@ impl Reader {
     /// header.
     pub(crate) fn new(frame: Bytes) -> Reader {
         Reader {
-            at: 0,
+            position: 0,
             end: frame.len(),
             version: 0,
             is_flexible: false,
@@ -43,18 +43,18 @@ impl Reader {
         self.is_flexible = is_flexible;
     }
 
-    fn left(&self) -> usize {
-        self.end - self.at
+    fn remaining(&self) -> usize {
+        self.end - self.position
     }
 
     fn take(&mut self, needed: usize) -> Result<Range<usize>, CodecError> {
-        let left = self.left();
-        if left < needed {
-            return Err(self.error(Problem::Cut { needed, left }));
+        let remaining = self.remaining();
+        if remaining < needed {
+            return Err(self.error(Problem::Truncated { needed, remaining }));
         }
-        let start = self.at;
-        self.at += needed;
-        Ok(start..self.at)
+        let start = self.position;
+        self.position += needed;
+        Ok(start..self.position)
     }
 
     /// Reads an unsigned varint: 7 bits per byte, lowest first, with the top bit set if more
@@ -69,7 +69,7 @@ impl Reader {
                 return Ok(value);
             }
         }
-        Err(self.error(Problem::EndlessNumber))
+        Err(self.error(Problem::VarintTooLong))
     }
 
     /// Reads a length in flexible versions, which is encoded plus one so that 0 means null.
@@ -87,7 +87,7 @@ impl Reader {
 }
 
 fn list_bytes_max(frame: &Bytes) -> usize {
-    (LIST_BYTES_PER_BYTE * frame.len()).min(LIST_BYTES_MAX) + LIST_BYTES_FREE
+    (LIST_BYTES_PER_BYTE * frame.len()).min(LIST_BYTES_MAX) + LIST_BYTES_BASE
 }
 
 impl Wire for Reader {
@@ -141,9 +141,9 @@ impl Wire for Reader {
             return Ok(None);
         };
         // Every element takes at least one byte.
-        let left = self.left();
-        if left < count {
-            return Err(self.error(Problem::Count { count, left }));
+        let remaining = self.remaining();
+        if remaining < count {
+            return Err(self.error(Problem::Count { count, remaining }));
         }
         let Some(list_bytes) = self.list_bytes.checked_sub(count * element_bytes) else {
             let max = list_bytes_max(&self.frame);
@@ -162,14 +162,14 @@ impl Wire for Reader {
             let size = self.varint()? as usize;
             let field = self.take(size)?;
             if let Some(tagged) = known.iter_mut().find(|tagged| tagged.tag == tag) {
-                self.at = field.start;
+                self.position = field.start;
                 let end = mem::replace(&mut self.end, field.end);
-                let carried = tagged.value.carry(self);
-                carried.map_err(|error| error.within(tagged.name))?;
+                let result = tagged.value.carry(self);
+                result.map_err(|error| error.within(tagged.name))?;
                 self.end = end;
             }
             // Skip any data that newer versions have added to the field.
-            self.at = field.end;
+            self.position = field.end;
         }
         Ok(())
     }
@@ -177,7 +177,7 @@ impl Wire for Reader {
     fn error(&self, problem: Problem) -> CodecError {
         CodecError {
             field: String::new(),
-            position: self.at,
+            position: self.position,
             problem,
         }
     }

@@ -15,23 +15,23 @@ impl Response {
     /// # Panics
     ///
     /// If the response belongs to a different API than the request.
-    pub fn write(mut self, to: &RequestHeader) -> Result<Vec<Bytes>, CodecError> {
+    pub fn write(mut self, header: &RequestHeader) -> Result<Vec<Bytes>, CodecError> {
         let (api, body) = self.body();
         assert_eq!(
-            api, to.api,
+            api, header.api,
             "a response must have the same API as its request"
         );
         // A client that requests an unknown `ApiVersions` version decodes the response as the
         // oldest one.
-        let version = match api.versions().contains(&to.version) {
-            true => to.version,
+        let version = match api.versions().contains(&header.version) {
+            true => header.version,
             false => *api.versions().start(),
         };
         let is_flexible = api.is_flexible(version);
         let mut writer = Writer::new(version, is_flexible);
         writer.begin_frame();
         let wire: &mut dyn Wire = &mut writer;
-        wire.field("correlation_id", &mut to.correlation_id.clone())?;
+        wire.field("correlation_id", &mut header.correlation_id.clone())?;
         if api != ApiKey::ApiVersions {
             // An `ApiVersions` client does not know yet whether the header has tagged fields.
             wire.tags(&mut [])?;

@@ -1,7 +1,7 @@
 //! Properties of all messages, and one full round trip from request frame to response.
 
-mod hostile;
-mod made;
+mod generate;
+mod malformed;
 mod oracle;
 
 use bytes::{Bytes, BytesMut};
@@ -28,7 +28,7 @@ fn frame(api: ApiKey, version: i16, body: &[u8]) -> Bytes {
 }
 
 #[test]
-fn a_produce_request_is_read_and_answered_without_copying_its_batch() {
+fn produce_round_trip_does_not_copy_the_batch() {
     let batch = Bytes::from(vec![7; 100_000]);
     let partition = theirs::produce_request::PartitionProduceData::default()
         .with_index(3)
@@ -63,7 +63,7 @@ fn a_produce_request_is_read_and_answered_without_copying_its_batch() {
         "the records were copied"
     );
 
-    let answer = ProduceResponse {
+    let response = ProduceResponse {
         responses: vec![TopicProduceResponse {
             name: topic.name.clone(),
             partition_responses: vec![PartitionProduceResponse {
@@ -74,25 +74,25 @@ fn a_produce_request_is_read_and_answered_without_copying_its_batch() {
         }],
         ..Default::default()
     };
-    let parts = Response::Produce(answer).write(&header).expect("it fits");
+    let parts = Response::Produce(response).write(&header).expect("it fits");
     let mut sent = Bytes::from(parts.concat());
     let length = sent.split_to(4);
     assert_eq!(length[..], (sent.len() as i32).to_be_bytes());
-    let answered = theirs::ResponseHeader::decode(&mut sent, 1).expect("it decodes");
-    assert_eq!(answered.correlation_id, 7);
-    let answer = theirs::ProduceResponse::decode(&mut sent, 12).expect("it decodes");
-    assert_eq!(answer.responses[0].partition_responses[0].base_offset, 42);
+    let response_header = theirs::ResponseHeader::decode(&mut sent, 1).expect("it decodes");
+    assert_eq!(response_header.correlation_id, 7);
+    let response = theirs::ProduceResponse::decode(&mut sent, 12).expect("it decodes");
+    assert_eq!(response.responses[0].partition_responses[0].base_offset, 42);
 }
 
 #[test]
-fn fetched_batches_are_parts_of_the_answer_and_not_copied() {
+fn fetch_response_does_not_copy_batches() {
     use crate::messages::fetch::{FetchResponse, FetchableTopicResponse, PartitionData};
     let batches = [Bytes::from(vec![1; 50_000]), Bytes::from(vec![2; 70_000])];
     let partitions = batches.iter().map(|batch| PartitionData {
         records: Some(batch.clone()),
         ..Default::default()
     });
-    let answer = FetchResponse {
+    let response = FetchResponse {
         responses: vec![FetchableTopicResponse {
             topic: "orders".into(),
             partitions: partitions.collect(),
@@ -106,12 +106,12 @@ fn fetched_batches_are_parts_of_the_answer_and_not_copied() {
             correlation_id: 7,
             client_id: None,
         };
-        let parts = Response::Fetch(answer.clone())
+        let parts = Response::Fetch(response.clone())
             .write(&header)
             .expect("it fits");
         for batch in &batches {
-            let is_passed_on = |part: &Bytes| part.as_ptr() == batch.as_ptr();
-            assert!(parts.iter().any(is_passed_on), "version {version} copies");
+            let is_shared = |part: &Bytes| part.as_ptr() == batch.as_ptr();
+            assert!(parts.iter().any(is_shared), "version {version} copies");
         }
         let length = parts.iter().map(Bytes::len).sum::<usize>() as i32 - 4;
         assert_eq!(parts[0][..4], length.to_be_bytes());
@@ -119,19 +119,19 @@ fn fetched_batches_are_parts_of_the_answer_and_not_copied() {
 }
 
 #[test]
-fn a_client_that_is_too_new_learns_the_versions_that_are_served() {
+fn unsupported_api_versions_request_gets_the_supported_range() {
     let (header, request) = Request::read(frame(ApiKey::ApiVersions, 9, b"whatever is new"))
         .expect("the request is accepted");
     assert_eq!(request, Request::ApiVersions(Default::default()));
-    let answer = crate::messages::ApiVersionsResponse::to(header.version);
-    let parts = Response::ApiVersions(answer)
+    let response = crate::messages::ApiVersionsResponse::for_version(header.version);
+    let parts = Response::ApiVersions(response)
         .write(&header)
         .expect("it fits");
     let mut sent = Bytes::from(parts.concat()).slice(4..);
     theirs::ResponseHeader::decode(&mut sent, 0).expect("its header has no tagged fields");
-    let answer = theirs::ApiVersionsResponse::decode(&mut sent, 0).expect("its version is 0");
-    assert_eq!(answer.error_code, ErrorCode::UnsupportedVersion.into());
-    let served: Vec<_> = answer
+    let response = theirs::ApiVersionsResponse::decode(&mut sent, 0).expect("its version is 0");
+    assert_eq!(response.error_code, ErrorCode::UnsupportedVersion.into());
+    let served: Vec<_> = response
         .api_keys
         .iter()
         .map(|api| (api.api_key, api.max_version))
@@ -140,10 +140,10 @@ fn a_client_that_is_too_new_learns_the_versions_that_are_served() {
 }
 
 #[test]
-fn everything_served_is_announced_and_produce_from_version_0() {
-    let answer = crate::messages::ApiVersionsResponse::to(4);
-    assert_eq!(answer.api_keys.len(), ApiKey::ALL.len());
-    for (announced, api) in answer.api_keys.iter().zip(ApiKey::ALL) {
+fn all_apis_are_advertised_and_produce_from_version_0() {
+    let response = crate::messages::ApiVersionsResponse::for_version(4);
+    assert_eq!(response.api_keys.len(), ApiKey::ALL.len());
+    for (advertised, api) in response.api_keys.iter().zip(ApiKey::ALL) {
         let versions = api.versions();
         let first = if api == ApiKey::Produce {
             0
@@ -152,9 +152,9 @@ fn everything_served_is_announced_and_produce_from_version_0() {
         };
         assert_eq!(
             (
-                announced.api_key,
-                announced.min_version,
-                announced.max_version
+                advertised.api_key,
+                advertised.min_version,
+                advertised.max_version
             ),
             (api as i16, first, *versions.end())
         );
@@ -162,7 +162,7 @@ fn everything_served_is_announced_and_produce_from_version_0() {
 }
 
 #[test]
-fn what_is_not_served_is_refused_by_name() {
+fn unsupported_apis_and_versions_are_rejected_by_name() {
     let error = Request::read(frame(ApiKey::Produce, 2, &[])).expect_err("it is too old");
     assert_eq!(
         error.to_string(),
@@ -180,7 +180,7 @@ fn what_is_not_served_is_refused_by_name() {
 }
 
 #[test]
-fn error_codes_have_the_numbers_that_the_kafka_protocol_crate_knows() {
+fn error_codes_match_the_kafka_protocol_crate() {
     use kafka_protocol::ResponseError;
     let mut known = 0;
     for code in ErrorCode::ALL {
@@ -188,8 +188,8 @@ fn error_codes_have_the_numbers_that_the_kafka_protocol_crate_knows() {
             None => assert_eq!(*code, ErrorCode::None),
             // The crate predates the latest codes.
             Some(ResponseError::Unknown(_)) => {}
-            Some(theirs) => {
-                assert_eq!(format!("{theirs:?}"), format!("{code:?}"));
+            Some(reference_code) => {
+                assert_eq!(format!("{reference_code:?}"), format!("{code:?}"));
                 known += 1;
             }
         }
@@ -198,7 +198,7 @@ fn error_codes_have_the_numbers_that_the_kafka_protocol_crate_knows() {
 }
 
 #[test]
-fn an_error_code_says_its_name_and_whether_clients_try_again() {
+fn error_code_has_a_name_and_a_retriable_flag() {
     let moved = ErrorCode::NotLeaderOrFollower;
     assert_eq!(
         (moved.name(), moved.is_retriable()),

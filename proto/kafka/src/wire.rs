@@ -132,24 +132,24 @@ impl<T: Field + Default> Field for Option<Vec<T>> {
 
 impl Field for Str {
     fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        carry_value(self, wire)
+        visit_non_nullable(self, wire)
     }
 }
 
 impl Field for Bytes {
     fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        carry_value(self, wire)
+        visit_non_nullable(self, wire)
     }
 }
 
 impl<T: Field + Default> Field for Vec<T> {
     fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        carry_value(self, wire)
+        visit_non_nullable(self, wire)
     }
 }
 
 /// Visits a non-nullable value that uses the nullable encoding.
-fn carry_value<T: Default>(value: &mut T, wire: &mut dyn Wire) -> Result<(), CodecError>
+fn visit_non_nullable<T: Default>(value: &mut T, wire: &mut dyn Wire) -> Result<(), CodecError>
 where
     Option<T>: Field,
 {

@@ -60,10 +60,10 @@ impl Writer {
         let mut rest = self.bytes.freeze();
         let mut parts = Vec::with_capacity(2 * self.large.len() + 1);
         let mut done = 0;
-        for (place, value) in self.large {
-            parts.push(rest.split_to(place - done));
+        for (position, value) in self.large {
+            parts.push(rest.split_to(position - done));
             parts.push(value);
-            done = place;
+            done = position;
         }
         if !rest.is_empty() {
             parts.push(rest);
@@ -151,8 +151,8 @@ impl Wire for Writer {
         for tagged in known.iter_mut().filter(is_written) {
             // The field's size precedes it, so encode it separately first.
             let mut value = Writer::new(self.version, true);
-            let carried = tagged.value.carry(&mut value);
-            carried.map_err(|error| error.within(tagged.name))?;
+            let result = tagged.value.carry(&mut value);
+            result.map_err(|error| error.within(tagged.name))?;
             self.varint(tagged.tag);
             self.varint(value.len() as u32);
             value

@@ -1,7 +1,7 @@
 //! Measures a request's memory use against the bound stated in `limits.rs`.
 
 use bytes::Bytes;
-use headwater_kafka::limits::{LIST_BYTES_FREE, LIST_BYTES_PER_BYTE};
+use headwater_kafka::limits::{LIST_BYTES_BASE, LIST_BYTES_PER_BYTE};
 use headwater_kafka::{ApiKey, Request};
 use peak_alloc::PeakAlloc;
 
@@ -13,40 +13,40 @@ const SLACK_BYTES: usize = 4 << 10;
 
 /// Builds a frame of zeros, which decode as empty names and lists, with one large element count at
 /// `position`.
-fn frame(api: ApiKey, place: usize, count: usize) -> Bytes {
+fn frame(api: ApiKey, position: usize, count: usize) -> Bytes {
     const FRAME_BYTES: usize = 32 << 10;
     // The first version has no compact lengths, except in `DescribeCluster`, which has no lists.
     let version = *api.versions().start();
     let header = [0, api as u8, 0, version as u8, 0, 0, 0, 1, 0xff, 0xff];
     let mut frame = vec![0; FRAME_BYTES];
     frame[..header.len()].copy_from_slice(&header);
-    let place = header.len() + place;
-    frame[place..place + 4].copy_from_slice(&(count as i32).to_be_bytes());
+    let position = header.len() + position;
+    frame[position..position + 4].copy_from_slice(&(count as i32).to_be_bytes());
     frame.into()
 }
 
 #[test]
-fn lists_of_nothing_take_no_more_memory_than_stated() {
-    let mut most = 0;
+fn lists_of_empty_elements_stay_within_the_stated_memory() {
+    let mut max_percent = 0;
     for api in ApiKey::ALL {
-        for place in 0..30 {
+        for position in 0..30 {
             for count in [1_000, 4_000, 8_000, 16_000, usize::MAX >> 33] {
-                let frame = frame(api, place, count);
-                let stated = LIST_BYTES_PER_BYTE * frame.len() + LIST_BYTES_FREE;
+                let frame = frame(api, position, count);
+                let stated = LIST_BYTES_PER_BYTE * frame.len() + LIST_BYTES_BASE;
                 let before = MEMORY.current_usage();
                 MEMORY.reset_peak_usage();
                 drop(Request::read(frame));
-                let taken = MEMORY.peak_usage().saturating_sub(before);
+                let used = MEMORY.peak_usage().saturating_sub(before);
                 assert!(
-                    taken <= stated + SLACK_BYTES,
-                    "{api:?} with {count} elements at byte {place}: {taken} bytes, {stated} are stated"
+                    used <= stated + SLACK_BYTES,
+                    "{api:?} with {count} elements at byte {position}: {used} bytes, {stated} are stated"
                 );
-                most = most.max(taken * 100 / stated);
+                max_percent = max_percent.max(used * 100 / stated);
             }
         }
     }
     assert!(
-        most > 50,
-        "only {most} % of the stated memory was used: no list was decoded"
+        max_percent > 50,
+        "only {max_percent} % of the stated memory was used: no list was decoded"
     );
 }

@@ -8,7 +8,7 @@ use kafka_protocol::protocol::{Decodable, Encodable};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::made::made;
+use super::generate::generate_message;
 use crate::reader::Reader;
 use crate::wire::{Field, read};
 use crate::writer::Writer;
@@ -16,13 +16,13 @@ use crate::{ApiKey, messages as ours};
 
 /// Asserts that a message has the same bytes, fields and values as in the kafka-protocol crate, in
 /// both directions.
-fn compare<Ours, Theirs>(api: ApiKey, version: i16, dice: &[u8])
+fn compare<Ours, Theirs>(api: ApiKey, version: i16, entropy: &[u8])
 where
     Ours: Field + Default + Debug + PartialEq,
     Theirs: Encodable + Decodable + Debug,
 {
-    let mut message: Ours = made(api, version, dice);
-    let bytes = written(api, version, &mut message);
+    let mut message: Ours = generate_message(api, version, entropy);
+    let bytes = encode_body(api, version, &mut message);
 
     let mut rest = bytes.clone();
     let decoded = Theirs::decode(&mut rest, version)
@@ -41,12 +41,12 @@ where
 
     let mut reader = Reader::new(encoded.freeze());
     reader.set_version(version, api.is_flexible(version));
-    let again: Ours = read(&mut reader).expect("what was written is read");
-    assert_eq!(again, message, "version {version}");
+    let round_tripped: Ours = read(&mut reader).expect("what was written is read");
+    assert_eq!(round_tripped, message, "version {version}");
 }
 
 /// Encodes a message body, without length prefix or header.
-pub(super) fn written(api: ApiKey, version: i16, message: &mut dyn Field) -> Bytes {
+pub(super) fn encode_body(api: ApiKey, version: i16, message: &mut dyn Field) -> Bytes {
     let mut writer = Writer::new(version, api.is_flexible(version));
     writer.begin_frame();
     message
@@ -88,7 +88,7 @@ macro_rules! messages {
         pub(super) fn generate_request(api: ApiKey, version: i16, dice: &[u8]) -> Bytes {
             match api {
                 $(ApiKey::$api => {
-                    written(api, version, &mut made::<ours::$request>(api, version, dice))
+                    encode_body(api, version, &mut made::<ours::$request>(api, version, dice))
                 })*
             }
         }
@@ -137,10 +137,10 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(30))]
 
     #[test]
-    fn every_message_is_the_same_as_in_the_kafka_protocol_crate(dice in vec(any::<u8>(), 0..300)) {
+    fn every_message_is_the_same_as_in_the_kafka_protocol_crate(entropy in vec(any::<u8>(), 0..300)) {
         for api in ApiKey::ALL {
             for version in api.versions() {
-                compare_both(api, version, &dice);
+                compare_both(api, version, &entropy);
             }
         }
     }

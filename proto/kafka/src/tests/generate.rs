@@ -9,15 +9,15 @@ use crate::wire::{Field, Tagged, Wire};
 
 /// Fills a message with values drawn from random bytes. Once the bytes run out, fields keep their
 /// values, so shorter input gives a simpler message.
-pub(super) struct Maker<'a> {
-    dice: &'a [u8],
+pub(super) struct Generator<'a> {
+    entropy: &'a [u8],
     version: i16,
     is_flexible: bool,
 }
 
-impl Maker<'_> {
+impl Generator<'_> {
     fn draw(&mut self) -> Option<u8> {
-        self.dice.split_off_first().copied()
+        self.entropy.split_off_first().copied()
     }
 
     /// Draws a length for a field whose current length is `before` (`None` for null). Never makes a
@@ -30,7 +30,7 @@ impl Maker<'_> {
     }
 }
 
-impl Wire for Maker<'_> {
+impl Wire for Generator<'_> {
     fn version(&self) -> i16 {
         self.version
     }
@@ -66,8 +66,9 @@ impl Wire for Maker<'_> {
     }
 
     fn tags(&mut self, known: &mut [Tagged<'_>]) -> Result<(), CodecError> {
-        let has_it = |tagged: &&mut Tagged<'_>| self.is_flexible && tagged.since <= self.version;
-        for tagged in known.iter_mut().filter(has_it).collect::<Vec<_>>() {
+        let is_in_version =
+            |tagged: &&mut Tagged<'_>| self.is_flexible && tagged.since <= self.version;
+        for tagged in known.iter_mut().filter(is_in_version).collect::<Vec<_>>() {
             tagged.value.carry(self)?;
         }
         Ok(())
@@ -79,12 +80,12 @@ impl Wire for Maker<'_> {
 }
 
 /// Generates a message of the given API and version from `entropy`.
-pub(super) fn made<T: Field + Default>(api: ApiKey, version: i16, dice: &[u8]) -> T {
+pub(super) fn generate_message<T: Field + Default>(api: ApiKey, version: i16, entropy: &[u8]) -> T {
     let is_flexible = api.is_flexible(version);
-    let mut maker = Maker {
-        dice,
+    let mut generator = Generator {
+        entropy,
         version,
         is_flexible,
     };
-    crate::wire::read(&mut maker).expect("generated values are valid")
+    crate::wire::read(&mut generator).expect("generated values are valid")
 }

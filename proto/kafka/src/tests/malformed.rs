@@ -14,15 +14,16 @@ fn every_version() -> impl Iterator<Item = (ApiKey, i16)> {
 }
 
 #[test]
-fn every_cut_is_refused_with_its_place() {
+fn truncated_request_is_rejected_with_a_position() {
     // Lists, strings and optional values of all sizes.
-    let dice: Vec<u8> = (0..200).map(|at| 61 + (at * 13 % 150) as u8).collect();
+    let entropy: Vec<u8> = (0..200).map(|at| 61 + (at * 13 % 150) as u8).collect();
     for (api, version) in every_version() {
-        let body = generate_request(api, version, &dice);
-        let whole = frame(api, version, &body);
-        Request::read(whole.clone()).expect("the complete request is valid");
-        for length in 0..whole.len() {
-            let error = Request::read(whole.slice(..length)).expect_err("something is missing");
+        let body = generate_request(api, version, &entropy);
+        let full_frame = frame(api, version, &body);
+        Request::read(full_frame.clone()).expect("the complete request is valid");
+        for length in 0..full_frame.len() {
+            let error =
+                Request::read(full_frame.slice(..length)).expect_err("something is missing");
             let (RequestError::Header(error) | RequestError::Malformed { error, .. }) = error
             else {
                 panic!("{api:?} {version} cut to {length} bytes: {error}");
@@ -53,14 +54,14 @@ fn an_error_names_message_field_and_position() {
 proptest! {
     #[test]
     fn damaged_requests_never_panic(
-        dice in vec(any::<u8>(), 0..300),
-        place in any::<prop::sample::Index>(),
+        entropy in vec(any::<u8>(), 0..300),
+        position in any::<prop::sample::Index>(),
         noise in vec(any::<u8>(), 1..9),
         removed in 0..9usize,
     ) {
         for (api, version) in every_version() {
-            let mut body = generate_request(api, version, &dice).to_vec();
-            let start = place.index(body.len() + 1);
+            let mut body = generate_request(api, version, &entropy).to_vec();
+            let start = position.index(body.len() + 1);
             let end = (start + removed).min(body.len());
             body.splice(start..end, noise.iter().copied());
             let _ = Request::read(frame(api, version, &body));
