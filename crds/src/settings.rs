@@ -116,7 +116,7 @@ mod tests {
         let check = |pattern: &str, form: Form, texts: &str, is_read: bool| {
             let pattern = Regex::new(pattern).unwrap();
             for text in texts.split(',') {
-                assert_eq!(form.read(text).is_ok(), is_read, "{text}");
+                assert_eq!(form.parse(text).is_ok(), is_read, "{text}");
                 assert_eq!(pattern.is_match(text), is_read, "{text}");
             }
         };

@@ -1,6 +1,6 @@
 //! Table-driven access to the settings of a `TopicConfig`, for code that iterates over all of them.
 
-use headwater_settings::{Keeping, Setting, topic_settings};
+use headwater_settings::{RetentionSettings, Setting, topic_settings};
 
 use crate::v1::{CleanupPolicy, TopicConfig};
 
@@ -61,10 +61,10 @@ impl Field for bool {
     }
 }
 
-impl From<TopicConfig> for Keeping {
-    fn from(config: TopicConfig) -> Keeping {
+impl From<TopicConfig> for RetentionSettings {
+    fn from(config: TopicConfig) -> RetentionSettings {
         let has_retention = config.cleanup_policy() != CleanupPolicy::Compact;
-        Keeping {
+        RetentionSettings {
             tiering: config.tiering(),
             retention_ms: config.retention_ms.filter(|_| has_retention),
             retention_bytes: config.retention_bytes.filter(|_| has_retention),

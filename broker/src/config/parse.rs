@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use headwater_core::metadata::{EffectiveConfig, TopicConfig};
 use headwater_settings::yaml::Artifact;
-use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, show_size};
+use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, format_size};
 
 use super::error::ConfigError;
 use super::raw::{Layers, RawConfig};
@@ -185,7 +185,7 @@ fn disk_guard(reader: &Reader<'_>) -> Result<DiskGuard, ConfigError> {
             "disk_guard.high_water_bytes",
             format!(
                 "must be above disk_guard.low_water_bytes, which is {}",
-                show_size(low)
+                format_size(low)
             ),
         ));
     }
@@ -207,7 +207,7 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
             "topics.message_bytes_max",
             format!(
                 "must fit into topics.segment_bytes, which is {}",
-                show_size(config.segment_bytes)
+                format_size(config.segment_bytes)
             ),
         ));
     }
@@ -322,7 +322,7 @@ impl Reader<'_> {
         let form = self.raw.get(name).0.form;
         let form = form.expect("every numeric key has a form in the table");
         let (least, most) = form.range();
-        let number = form.read(text)?;
+        let number = form.parse(text)?;
         // A negative number only ever means unlimited.
         let counted = u64::try_from(number).ok();
         let is_allowed = counted.is_none_or(|number| (least..=most).contains(&number));

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use headwater_settings::show_size;
+use headwater_settings::format_size;
 
 use super::file::plain_text;
 use super::raw::RawConfig;
@@ -50,7 +50,7 @@ fn automatic(name: &str, settings: &Settings) -> String {
     match name {
         "node_name" => format!(": {}", settings.node_name),
         "storage.shards" => format!(": {}", settings.storage.shards),
-        "memory.limit_bytes" => format!(": {}", show_size(settings.memory.limit.bytes)),
+        "memory.limit_bytes" => format!(": {}", format_size(settings.memory.limit.bytes)),
         _ => String::new(),
     }
 }

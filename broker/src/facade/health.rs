@@ -8,7 +8,7 @@ use std::time::Duration;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{CleanupPolicy, EffectiveConfig, KAFKA_LEVEL, Topic};
 use headwater_core::names::TopicName;
-use headwater_settings::show_size;
+use headwater_settings::format_size;
 use headwater_tier::Damage;
 
 use super::Broker;
@@ -99,13 +99,13 @@ impl Broker {
 
     fn storage_full(&self, data_dir: String) -> Finding {
         let (space, limits) = (self.storage.space(), self.storage.limits());
-        let whole_mib = |bytes: u64| show_size(bytes >> 20 << 20);
+        let whole_mib = |bytes: u64| format_size(bytes >> 20 << 20);
         let message = format!(
             "{} of {} are free; produce is rejected below {}, and accepted again from {}",
             whole_mib(space.free_bytes),
             whole_mib(space.total_bytes),
-            show_size(limits.low_bytes),
-            show_size(limits.high_bytes),
+            format_size(limits.low_bytes),
+            format_size(limits.high_bytes),
         );
         let full = Finding::new(Reason::StorageFull, data_dir, message);
         if limits.high_bytes >= space.total_bytes {

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use headwater_settings::{size, time_ms};
+use headwater_settings::{parse_size, parse_time_ms};
 
 /// Parses a size in the syntax of the broker's configuration: `512`, `64KiB`, `10MB`.
 pub(crate) fn parse_bytes(text: &str) -> Result<u64, String> {
-    size(text).map_err(|problem| format!("{text:?} {problem}"))
+    parse_size(text).map_err(|problem| format!("{text:?} {problem}"))
 }
 
 /// Parses a duration in the syntax of the broker's configuration: `250ms`, `1h30m`, `7d`.
 pub(crate) fn parse_duration(text: &str) -> Result<Duration, String> {
-    let ms = time_ms(text).map_err(|problem| format!("{text:?} {problem}"))?;
+    let ms = parse_time_ms(text).map_err(|problem| format!("{text:?} {problem}"))?;
     Ok(Duration::from_millis(ms))
 }
 
@@ -19,7 +19,7 @@ pub(crate) fn parse_duration(text: &str) -> Result<Duration, String> {
 pub(crate) fn parse_count(text: &str) -> Result<u64, String> {
     let plain = text.replace(['_', ','], "");
     let is_count = !plain.contains(['b', 'B', 'i', 'I']);
-    let count = size(&plain).ok().filter(|_| is_count);
+    let count = parse_size(&plain).ok().filter(|_| is_count);
     count.ok_or_else(|| format!("{text:?} is not a count; write 500, 10k or 2M"))
 }
 

@@ -319,7 +319,7 @@ fn configuration(cluster: &Cluster, namespace: &str, grace_seconds: i64) -> Resu
     }
     for (setting, text) in given_settings(&defaults) {
         let Some(key) = setting.key else { continue };
-        let number = setting.form.read(&text).map_err(|problem| {
+        let number = setting.form.parse(&text).map_err(|problem| {
             format!("spec.topicDefaults.{}: `{text}` {problem}", setting.field)
         })?;
         keys.insert(key, in_configuration(setting.form, number));
@@ -346,7 +346,7 @@ fn in_configuration(form: Form, number: i64) -> String {
         (Form::TimeOrForever(..), -1) => "forever".to_owned(),
         (Form::SizeOrUnlimited(..), -1) => "unlimited".to_owned(),
         (Form::Time(..) | Form::TimeOrForever(..), ms) => format!("{ms}ms"),
-        (form, number) => form.plain(number),
+        (form, number) => form.format_plain(number),
     }
 }
 

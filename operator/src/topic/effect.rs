@@ -3,7 +3,7 @@
 
 use headwater_crds::Topic;
 use headwater_proto::v1;
-use headwater_settings::{KEEPING_PATHS, Units, delete_effect, move_effect, show_time};
+use headwater_settings::{RETENTION_PATHS, Units, delete_effect, format_time, tiering_effect};
 
 use super::status::size;
 use crate::context::Context;
@@ -14,7 +14,7 @@ const REASON: &str = "RetentionChanges";
 
 /// Formats durations and sizes as in a resource spec.
 const UNITS: Units = Units {
-    time: show_time,
+    time: format_time,
     size,
 };
 
@@ -30,7 +30,7 @@ pub(super) struct Told {
 pub(super) fn is_possible(paths: &[String]) -> bool {
     paths
         .iter()
-        .any(|path| KEEPING_PATHS.contains(&path.as_str()))
+        .any(|path| RETENTION_PATHS.contains(&path.as_str()))
 }
 
 /// Describes the effect of changing the effective config from `before` to `after`, or returns
@@ -42,9 +42,15 @@ pub(super) fn told(
 ) -> Option<Told> {
     let (before, after) = ((*before).into(), (*after).into());
     let deleted = delete_effect(&before, &after, UNITS);
-    let moved = move_effect(&before, &after, UNITS).filter(|_| has_tier);
-    let warns = deleted.is_some() || moved.as_ref().is_some_and(|effect| effect.asks);
-    let says = deleted.into_iter().chain(moved).map(|effect| effect.says);
+    let moved = tiering_effect(&before, &after, UNITS).filter(|_| has_tier);
+    let warns = deleted.is_some()
+        || moved
+            .as_ref()
+            .is_some_and(|effect| effect.needs_confirmation);
+    let says = deleted
+        .into_iter()
+        .chain(moved)
+        .map(|effect| effect.description);
     let says: Vec<String> = says.collect();
     (!says.is_empty()).then(|| Told {
         note: says.join("; "),

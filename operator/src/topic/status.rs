@@ -5,7 +5,7 @@ use headwater_crds::{
     ready_reason, set_conditions,
 };
 use headwater_proto::v1;
-use headwater_settings::{show_size, show_time};
+use headwater_settings::{format_size, format_time};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
 /// Maximum number of problem partitions in a status.
@@ -143,7 +143,7 @@ pub(super) fn status(
 
 fn effective(topic: &v1::Topic) -> EffectiveTopic {
     let config = topic.effective_config.unwrap_or_default();
-    let time = |ms: i64| u64::try_from(ms).map_or("forever".to_owned(), show_time);
+    let time = |ms: i64| u64::try_from(ms).map_or("forever".to_owned(), format_time);
     let bytes = |bytes: i64| u64::try_from(bytes).map_or("unlimited".to_owned(), size);
     EffectiveTopic {
         replication_factor: topic.replication_factor,
@@ -162,7 +162,7 @@ fn effective(topic: &v1::Topic) -> EffectiveTopic {
 
 /// Formats bytes as a Kubernetes quantity, such as `64Mi`.
 pub(super) fn size(bytes: u64) -> String {
-    show_size(bytes).trim_end_matches('B').to_owned()
+    format_size(bytes).trim_end_matches('B').to_owned()
 }
 
 /// Converts a protobuf enum name such as `DURABILITY_FSYNC` to its spelling in the spec.

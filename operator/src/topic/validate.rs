@@ -127,7 +127,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
 fn config(topic: &Topic) -> Result<v1::TopicConfig, String> {
     let mut config = v1::TopicConfig::default();
     for (setting, text) in given_settings(&topic.spec) {
-        let number = setting.form.read(&text);
+        let number = setting.form.parse(&text);
         let set = number.and_then(|number| config.set(setting, number));
         set.map_err(|problem| format!("spec.{}: `{text}` {problem}", setting.field))?;
     }

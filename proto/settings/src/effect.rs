@@ -3,7 +3,7 @@
 
 /// A topic's effective tiering and retention settings. An absent or negative limit means unlimited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Keeping {
+pub struct RetentionSettings {
     /// Whether sealed segments are uploaded.
     pub tiering: bool,
     /// Total retention time.
@@ -16,8 +16,8 @@ pub struct Keeping {
     pub local_retention_bytes: Option<i64>,
 }
 
-/// The paths in the API's `Topic` that correspond to [`Keeping`].
-pub const KEEPING_PATHS: [&str; 6] = [
+/// The paths in the API's `Topic` that correspond to [`RetentionSettings`].
+pub const RETENTION_PATHS: [&str; 6] = [
     "config.tiering",
     "config.cleanup_policy",
     "config.retention_ms",
@@ -39,65 +39,79 @@ pub struct Units {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Effect {
     /// A description to print after the topic's name.
-    pub says: String,
+    pub description: String,
     /// Whether the user should confirm the change.
-    pub asks: bool,
+    pub needs_confirmation: bool,
 }
 
 /// Describes how a change affects which data is in the tier and on the disks, or returns `None` if
 /// it does not. Irrelevant in a cluster without a tier.
-pub fn move_effect(before: &Keeping, after: &Keeping, units: Units) -> Option<Effect> {
-    let tells = |says: String| Some(Effect { says, asks: false });
+pub fn tiering_effect(
+    before: &RetentionSettings,
+    after: &RetentionSettings,
+    units: Units,
+) -> Option<Effect> {
+    let notice = |description: String| {
+        Some(Effect {
+            description,
+            needs_confirmation: false,
+        })
+    };
     let (old, new) = (before.local(), after.local());
     match (before.tiering, after.tiering) {
         (true, false) => Some(Effect {
-            says: "turning tiering off: nothing more is uploaded; uploaded records stay readable \
+            description:
+                "turning tiering off: nothing more is uploaded; uploaded records stay readable \
                  until they expire; newer records stay on the brokers' disks until they expire, \
                  so the disks need space for them"
-                .to_owned(),
-            asks: true,
+                    .to_owned(),
+            needs_confirmation: true,
         }),
-        (false, true) => tells(format!(
+        (false, true) => notice(format!(
             "turning tiering on: sealed segments are uploaded to the tier; their local copies are \
              deleted {}, and are read from the tier from then on",
-            copies_go(new, units)
+            describe_local_deletion(new, units)
         )),
         _ if old == new => None,
-        (false, false) => tells(
+        (false, false) => notice(
             "tiering is off for this topic, so local retention only applies to segments uploaded \
              earlier"
                 .to_owned(),
         ),
-        (true, true) if !lowers(new, old) => tells(format!(
+        (true, true) if !lowers(new, old) => notice(format!(
             "local copies of uploaded segments are deleted {}; they are read from the tier from \
              then on, and do not come back if you undo this",
-            copies_go(new, units)
+            describe_local_deletion(new, units)
         )),
-        (true, true) => tells(format!(
+        (true, true) => notice(format!(
             "local copies of uploaded segments are deleted {}; copies that are already deleted do \
              not come back and are read from the tier",
-            copies_go(new, units)
+            describe_local_deletion(new, units)
         )),
     }
 }
 
 /// Describes which records a shorter retention deletes, or returns `None` if retention is not
 /// shortened.
-pub fn delete_effect(before: &Keeping, after: &Keeping, units: Units) -> Option<Effect> {
+pub fn delete_effect(
+    before: &RetentionSettings,
+    after: &RetentionSettings,
+    units: Units,
+) -> Option<Effect> {
     let (old, new) = (before.total(), after.total());
     lowers(old, new).then(|| Effect {
-        says: format!(
+        description: format!(
             "records are deleted {}, wherever they are; they do not come back if you undo this",
-            bounded(new, "they were", "", units)
+            describe_limits(new, "they were", "", units)
         ),
-        asks: false,
+        needs_confirmation: false,
     })
 }
 
 /// Limits in milliseconds and bytes. `u64::MAX` means unlimited.
 type Bounds = (u64, u64);
 
-impl Keeping {
+impl RetentionSettings {
     fn total(&self) -> Bounds {
         (bound(self.retention_ms), bound(self.retention_bytes))
     }
@@ -110,8 +124,8 @@ impl Keeping {
     }
 }
 
-fn bound(given: Option<i64>) -> u64 {
-    given
+fn bound(limit: Option<i64>) -> u64 {
+    limit
         .and_then(|value| u64::try_from(value).ok())
         .unwrap_or(u64::MAX)
 }
@@ -122,20 +136,20 @@ fn lowers(first: Bounds, second: Bounds) -> bool {
 }
 
 /// Describes when local copies are deleted.
-fn copies_go(bounds: Bounds, units: Units) -> String {
+fn describe_local_deletion(bounds: Bounds, units: Units) -> String {
     match bounds {
         (0, _) | (_, 0) => "as soon as they are in the tier".to_owned(),
         (u64::MAX, u64::MAX) => "only when the records expire".to_owned(),
-        bounds => bounded(bounds, "the records were", " on a disk", units),
+        bounds => describe_limits(bounds, "the records were", " on a disk", units),
     }
 }
 
 /// Describes when data with at least one finite limit is deleted.
-fn bounded((ms, bytes): Bounds, they_were: &str, place: &str, units: Units) -> String {
-    let time = || format!("{} after {they_were} appended", (units.time)(ms));
+fn describe_limits((ms, bytes): Bounds, subject: &str, location: &str, units: Units) -> String {
+    let time = || format!("{} after {subject} appended", (units.time)(ms));
     let size = || {
         let size = (units.size)(bytes);
-        format!("while a partition takes more than {size}{place}")
+        format!("while a partition takes more than {size}{location}")
     };
     match (ms, bytes) {
         (_, u64::MAX) => time(),
@@ -153,60 +167,64 @@ mod tests {
         size: |bytes| format!("{bytes} bytes"),
     };
 
-    fn total(ms: i64, bytes: i64) -> Keeping {
-        Keeping {
+    fn total(ms: i64, bytes: i64) -> RetentionSettings {
+        RetentionSettings {
             tiering: true,
             retention_ms: Some(ms),
             retention_bytes: Some(bytes),
-            ..Keeping::default()
+            ..RetentionSettings::default()
         }
     }
 
     #[test]
-    fn a_shorter_retention_says_when_records_go_and_a_longer_one_nothing() {
-        let says = |before, after| {
+    fn only_a_shorter_retention_describes_a_deletion() {
+        let description = |before, after| {
             let effect = delete_effect(&before, &after, UNITS)?;
-            assert!(!effect.asks);
-            Some(effect.says)
+            assert!(!effect.needs_confirmation);
+            Some(effect.description)
         };
-        let words = |says: Option<String>, words: &str| {
-            let says = says.unwrap();
-            assert!(says.contains(words), "{words}: {says}");
+        let words = |description: Option<String>, words: &str| {
+            let description = description.unwrap();
+            assert!(description.contains(words), "{words}: {description}");
         };
         let day = total(86_400_000, -1);
         words(
-            says(Keeping::default(), day),
+            description(RetentionSettings::default(), day),
             "deleted 86400000 ms after they were appended, wherever",
         );
         words(
-            says(day, total(-1, 7)),
+            description(day, total(-1, 7)),
             "deleted while a partition takes more than 7 bytes, wherever",
         );
         words(
-            says(day, total(86_400_000, 7)),
+            description(day, total(86_400_000, 7)),
             "appended, and earlier while",
         );
-        assert_eq!(says(day, day), None);
-        assert_eq!(says(day, total(-1, -1)), None);
-        assert_eq!(says(day, total(604_800_000, -1)), None);
+        assert_eq!(description(day, day), None);
+        assert_eq!(description(day, total(-1, -1)), None);
+        assert_eq!(description(day, total(604_800_000, -1)), None);
     }
 
     #[test]
-    fn a_retention_moves_nothing_and_a_local_one_deletes_nothing() {
-        let local = |ms| Keeping {
+    fn total_retention_has_no_tiering_effect_and_local_retention_deletes_no_records() {
+        let local = |ms| RetentionSettings {
             tiering: true,
             local_retention_ms: Some(ms),
-            ..Keeping::default()
+            ..RetentionSettings::default()
         };
-        assert_eq!(move_effect(&total(-1, -1), &total(1, 1), UNITS), None);
+        assert_eq!(tiering_effect(&total(-1, -1), &total(1, 1), UNITS), None);
         assert_eq!(delete_effect(&local(-1), &local(0), UNITS), None);
-        let shorter = move_effect(&local(-1), &local(5), UNITS).unwrap().says;
+        let shorter = tiering_effect(&local(-1), &local(5), UNITS)
+            .unwrap()
+            .description;
         assert!(
             shorter.contains("deleted 5 ms after the records were appended"),
             "{shorter}"
         );
         assert!(shorter.contains("if you undo this"), "{shorter}");
-        let longer = move_effect(&local(5), &local(-1), UNITS).unwrap().says;
+        let longer = tiering_effect(&local(5), &local(-1), UNITS)
+            .unwrap()
+            .description;
         assert!(longer.contains("already deleted"), "{longer}");
     }
 }

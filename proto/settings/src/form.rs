@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::units::{is_unbounded, show_size, show_time, size, time_ms};
+use crate::units::{format_size, format_time, is_unbounded, parse_size, parse_time_ms};
 
 /// The syntax and range of a setting's value. Ranges are inclusive.
 #[derive(Clone, Copy, Debug)]
@@ -30,23 +30,27 @@ impl Form {
     ///
     /// # Errors
     /// The problem and its fix, phrased to follow the value in a message.
-    pub fn read(self, text: &str) -> Result<i64, String> {
+    pub fn parse(self, text: &str) -> Result<i64, String> {
         let number = match self {
             Form::SizeOrUnlimited(..) | Form::TimeOrForever(..) if is_unbounded(text) => {
                 return Ok(-1);
             }
-            Form::Size(..) => size(text),
-            Form::SizeOrUnlimited(..) => size(text).map_err(|problem| problem + ", or unlimited"),
-            Form::Time(..) => time_ms(text),
-            Form::TimeOrForever(..) => time_ms(text).map_err(|problem| problem + ", or forever"),
+            Form::Size(..) => parse_size(text),
+            Form::SizeOrUnlimited(..) => {
+                parse_size(text).map_err(|problem| problem + ", or unlimited")
+            }
+            Form::Time(..) => parse_time_ms(text),
+            Form::TimeOrForever(..) => {
+                parse_time_ms(text).map_err(|problem| problem + ", or forever")
+            }
             Form::Count(..) => text.parse().map_err(|_| "is not a whole number".to_owned()),
             Form::Switch | Form::Choice(_) => {
                 let (first, last) = self.range();
-                let is_meant = |number: &u64| {
-                    let word = self.word(*number as i64);
+                let matches_text = |number: &u64| {
+                    let word = self.keyword(*number as i64);
                     word.is_some_and(|word| word.eq_ignore_ascii_case(text))
                 };
-                let number = (first..=last).find(is_meant);
+                let number = (first..=last).find(matches_text);
                 number.ok_or_else(|| format!("is none of {self}"))
             }
         };
@@ -54,28 +58,28 @@ impl Form {
     }
 
     /// Formats a number without a unit, or as its keyword if it has one.
-    pub fn plain(self, number: i64) -> String {
-        let word = self.word(number).map(str::to_owned);
+    pub fn format_plain(self, number: i64) -> String {
+        let word = self.keyword(number).map(str::to_owned);
         word.unwrap_or_else(|| number.to_string())
     }
 
     /// Formats a number so that [`Form::read`] parses it, in the largest unit that divides it:
     /// `7d`, `64MiB`, `forever`.
-    pub fn written(self, number: i64) -> String {
+    pub fn format(self, number: i64) -> String {
         match (self, u64::try_from(number)) {
             (Form::TimeOrForever(..), Err(_)) => "forever".to_owned(),
             (Form::SizeOrUnlimited(..), Err(_)) => "unlimited".to_owned(),
-            (Form::Time(..) | Form::TimeOrForever(..), Ok(ms)) => show_time(ms),
-            (Form::Size(..) | Form::SizeOrUnlimited(..), Ok(bytes)) => show_size(bytes),
-            (form, _) => form.plain(number),
+            (Form::Time(..) | Form::TimeOrForever(..), Ok(ms)) => format_time(ms),
+            (Form::Size(..) | Form::SizeOrUnlimited(..), Ok(bytes)) => format_size(bytes),
+            (form, _) => form.format_plain(number),
         }
     }
 
-    fn word(self, number: i64) -> Option<&'static str> {
+    fn keyword(self, number: i64) -> Option<&'static str> {
         match (self, usize::try_from(number).ok()?) {
             (Form::Switch, 0) => Some("false"),
             (Form::Switch, 1) => Some("true"),
-            (Form::Choice(words), place) => words.get(place.checked_sub(1)?).copied(),
+            (Form::Choice(words), index) => words.get(index.checked_sub(1)?).copied(),
             _ => None,
         }
     }
@@ -103,9 +107,9 @@ impl Form {
 impl fmt::Display for Form {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
-            Form::Size(min, max) => write!(f, "{} to {}", show_size(min), show_size(max)),
+            Form::Size(min, max) => write!(f, "{} to {}", format_size(min), format_size(max)),
             Form::SizeOrUnlimited(min, max) => write!(f, "{}, or unlimited", Form::Size(min, max)),
-            Form::Time(min, max) => write!(f, "{} to {}", show_time(min), show_time(max)),
+            Form::Time(min, max) => write!(f, "{} to {}", format_time(min), format_time(max)),
             Form::TimeOrForever(min, max) => write!(f, "{}, or forever", Form::Time(min, max)),
             Form::Count(min, max) => write!(f, "{min} to {max}"),
             Form::Switch => f.write_str("true, false"),
@@ -119,14 +123,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_word_for_no_bound_is_read_alike_where_there_may_be_none() {
+    fn all_spellings_of_unlimited_parse_only_where_allowed() {
         for text in ["forever", "unlimited", "unbounded", "-1"] {
-            assert_eq!(Form::TimeOrForever(1, 2).read(text), Ok(-1));
-            assert_eq!(Form::SizeOrUnlimited(1, 2).read(text), Ok(-1));
-            assert!(Form::Time(1, 2).read(text).is_err());
-            assert!(Form::Size(1, 2).read(text).is_err());
+            assert_eq!(Form::TimeOrForever(1, 2).parse(text), Ok(-1));
+            assert_eq!(Form::SizeOrUnlimited(1, 2).parse(text), Ok(-1));
+            assert!(Form::Time(1, 2).parse(text).is_err());
+            assert!(Form::Size(1, 2).parse(text).is_err());
         }
-        let problem = Form::SizeOrUnlimited(1, 2).read("much").unwrap_err();
+        let problem = Form::SizeOrUnlimited(1, 2).parse("much").unwrap_err();
         assert!(
             problem.ends_with("such as 64MiB or 10GB, or unlimited"),
             "{problem}"
@@ -134,18 +138,18 @@ mod tests {
     }
 
     #[test]
-    fn words_have_the_numbers_of_the_api() {
+    fn keywords_map_to_the_api_numbers() {
         let choice = Form::Choice(&["fsync", "replicated"]);
-        assert_eq!(choice.read("Replicated"), Ok(2));
+        assert_eq!(choice.parse("Replicated"), Ok(2));
         assert_eq!(
-            [0, 1, 2, 3].map(|number| choice.plain(number)),
+            [0, 1, 2, 3].map(|number| choice.format_plain(number)),
             ["0", "fsync", "replicated", "3"]
         );
         assert_eq!(
-            choice.read("disk").unwrap_err(),
+            choice.parse("disk").unwrap_err(),
             "is none of fsync, replicated"
         );
-        assert_eq!(Form::Switch.read("false"), Ok(0));
-        assert_eq!(Form::Switch.plain(1), "true");
+        assert_eq!(Form::Switch.parse("false"), Ok(0));
+        assert_eq!(Form::Switch.format_plain(1), "true");
     }
 }

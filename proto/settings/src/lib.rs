@@ -8,8 +8,10 @@ mod topic;
 mod units;
 pub mod yaml;
 
-pub use effect::{Effect, KEEPING_PATHS, Keeping, Units, delete_effect, move_effect};
+pub use effect::{
+    Effect, RETENTION_PATHS, RetentionSettings, Units, delete_effect, tiering_effect,
+};
 pub use form::Form;
 pub use home::expand_home;
 pub use topic::{BATCH_PREFIX_BYTES, MESSAGE_BYTES_MAX, Setting, TIME_MS_MAX, TOPIC_SETTINGS};
-pub use units::{quantity, show_size, show_time, size, time_ms};
+pub use units::{format_size, format_time, parse_size, parse_time_ms, quantity};

@@ -40,15 +40,17 @@ const QUANTITY_UNITS: [(&str, f64); 7] = [
 ///
 /// # Errors
 /// The problem and its fix, phrased to follow the value in a message.
-pub fn size(text: &str) -> Result<u64, String> {
+pub fn parse_size(text: &str) -> Result<u64, String> {
     let (number, unit) = split_number(text.trim());
     let unit = unit.strip_suffix(['b', 'B']).unwrap_or(unit);
     let bytes = SIZE_UNITS
         .iter()
         .find(|(name, _)| name.eq_ignore_ascii_case(unit))
         .and_then(|(_, factor)| multiply(number, *factor));
-    fit(bytes
-        .ok_or("is not a size: write bytes, or a number with a unit, such as 64MiB or 10GB")?)
+    check_range(
+        bytes
+            .ok_or("is not a size: write bytes, or a number with a unit, such as 64MiB or 10GB")?,
+    )
 }
 
 /// The bytes or cores in a Kubernetes quantity such as `500m` or `10Gi`. Case matters, and whitespace is invalid.
@@ -68,7 +70,7 @@ pub fn quantity(text: &str) -> Option<f64> {
 ///
 /// # Errors
 /// The problem and its fix, phrased to follow the value in a message.
-pub fn time_ms(text: &str) -> Result<u64, String> {
+pub fn parse_time_ms(text: &str) -> Result<u64, String> {
     let mut rest = text.trim();
     if rest == "0" {
         return Ok(0);
@@ -85,7 +87,7 @@ pub fn time_ms(text: &str) -> Result<u64, String> {
         total = total.saturating_add(part);
         rest = tail.trim_start();
         if rest.is_empty() {
-            return fit(total);
+            return check_range(total);
         }
     }
 }
@@ -95,8 +97,8 @@ pub(crate) fn is_unbounded(text: &str) -> bool {
     matches!(text, "forever" | "unlimited" | "unbounded" | "-1")
 }
 
-/// Formats bytes in the largest unit that divides them, in the syntax of [`size`]: `64MiB`.
-pub fn show_size(bytes: u64) -> String {
+/// Formats bytes in the largest unit that divides them, in the syntax of [`parse_size`]: `64MiB`.
+pub fn format_size(bytes: u64) -> String {
     let units = [
         ("TiB", 1 << 40),
         ("GiB", 1 << 30),
@@ -106,19 +108,19 @@ pub fn show_size(bytes: u64) -> String {
     ];
     match bytes {
         0 => "0".to_owned(),
-        _ => show(bytes, &units),
+        _ => format_with_unit(bytes, &units),
     }
 }
 
-/// Formats milliseconds in the largest unit that divides them, in the syntax of [`time_ms`]: `36h`.
-pub fn show_time(ms: u64) -> String {
+/// Formats milliseconds in the largest unit that divides them, in the syntax of [`parse_time_ms`]: `36h`.
+pub fn format_time(ms: u64) -> String {
     match ms {
         0 => "0s".to_owned(),
-        _ => show(ms, &TIME_UNITS),
+        _ => format_with_unit(ms, &TIME_UNITS),
     }
 }
 
-fn show(number: u64, units: &[(&str, u64)]) -> String {
+fn format_with_unit(number: u64, units: &[(&str, u64)]) -> String {
     let unit = units
         .iter()
         .find(|(_, factor)| number.is_multiple_of(*factor));
@@ -143,16 +145,16 @@ fn factor<T: Copy>(units: &[(&str, T)], unit: &str) -> Option<T> {
 fn multiply(number: &str, factor: u64) -> Option<u128> {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let digits: u128 = format!("{whole}{fraction}").parse().ok()?;
-    let parts = 10_u128.checked_pow(fraction.len().try_into().ok()?)?;
+    let scale = 10_u128.checked_pow(fraction.len().try_into().ok()?)?;
     Some(
         digits
             .saturating_mul(factor.into())
-            .saturating_add(parts / 2)
-            / parts,
+            .saturating_add(scale / 2)
+            / scale,
     )
 }
 
-fn fit(number: u128) -> Result<u64, String> {
+fn check_range(number: u128) -> Result<u64, String> {
     let fits = i64::try_from(number).map(i64::unsigned_abs);
     fits.map_err(|_| "is too large: write a smaller number".to_owned())
 }
@@ -178,7 +180,7 @@ mod tests {
             ("0.1k", 100),
             ("9223372036854775807", i64::MAX as u64),
         ] {
-            assert_eq!(size(text), Ok(bytes), "{text}");
+            assert_eq!(parse_size(text), Ok(bytes), "{text}");
         }
     }
 
@@ -193,9 +195,12 @@ mod tests {
             let expected = (3_u64 << (10 * power - 1)) as f64;
             assert_eq!(quantity(&format!("1.5{suffix}")), Some(expected));
         }
-        assert_eq!(size("500m"), Ok(500_000_000));
+        assert_eq!(parse_size("500m"), Ok(500_000_000));
         for text in ["1K", "1gi", "1GiB", "1 Gi", " 1"] {
-            assert!(size(text).is_ok() && quantity(text).is_none(), "{text}");
+            assert!(
+                parse_size(text).is_ok() && quantity(text).is_none(),
+                "{text}"
+            );
         }
     }
 
@@ -213,20 +218,20 @@ mod tests {
             ("7d", 604_800_000),
             ("2w", 1_209_600_000),
         ] {
-            assert_eq!(time_ms(text), Ok(ms), "{text}");
+            assert_eq!(parse_time_ms(text), Ok(ms), "{text}");
         }
     }
 
     #[test]
-    fn what_is_neither_says_what_to_write() {
-        let refused = |read: fn(&str) -> Result<u64, String>, text: &str, words: &str| {
+    fn invalid_input_gets_an_example_of_the_syntax() {
+        let rejected = |read: fn(&str) -> Result<u64, String>, text: &str, words: &str| {
             let problem = read(text).expect_err(text);
             assert!(problem.contains(words), "{text}: {problem}");
         };
         for text in [
             "", "KiB", "1 potato", "-1", "1e9", "1.2.3k", ".", "1KiBB", "1s",
         ] {
-            refused(size, text, "such as 64MiB");
+            rejected(parse_size, text, "such as 64MiB");
         }
         for text in [
             "",
@@ -239,15 +244,15 @@ mod tests {
             "1h0",
             "1M",
         ] {
-            refused(time_ms, text, "such as 10s");
+            rejected(parse_time_ms, text, "such as 10s");
         }
-        refused(size, "9223372036854775808", "too large");
-        refused(size, "99999999999999999999999999999TiB", "too large");
-        refused(time_ms, "99999999999999999w", "too large");
+        rejected(parse_size, "9223372036854775808", "too large");
+        rejected(parse_size, "99999999999999999999999999999TiB", "too large");
+        rejected(parse_time_ms, "99999999999999999w", "too large");
     }
 
     #[test]
-    fn what_is_shown_reads_back() {
+    fn formatted_values_round_trip() {
         for (bytes, text) in [
             (0, "0"),
             (1, "1B"),
@@ -255,8 +260,8 @@ mod tests {
             (1025, "1025B"),
             (1 << 50, "1024TiB"),
         ] {
-            assert_eq!(show_size(bytes), text);
-            assert_eq!(size(text), Ok(bytes));
+            assert_eq!(format_size(bytes), text);
+            assert_eq!(parse_size(text), Ok(bytes));
         }
         for (ms, text) in [
             (0, "0s"),
@@ -264,8 +269,8 @@ mod tests {
             (129_600_000, "36h"),
             (604_800_000, "7d"),
         ] {
-            assert_eq!(show_time(ms), text);
-            assert_eq!(time_ms(text), Ok(ms));
+            assert_eq!(format_time(ms), text);
+            assert_eq!(parse_time_ms(text), Ok(ms));
         }
     }
 }

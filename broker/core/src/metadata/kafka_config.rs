@@ -289,9 +289,9 @@ fn clamp(setting: &Setting, value: &str) -> i64 {
 /// A native number as Kafka prints it.
 fn print(setting: &Setting, number: i64) -> String {
     match setting.form {
-        Form::Choice(_) => setting.form.plain(number).replace("_and_", ","),
+        Form::Choice(_) => setting.form.format_plain(number).replace("_and_", ","),
         // Kafka's number for local copies that are kept as long as the records.
         _ if number == -1 && setting.name.starts_with("local_retention") => "-2".to_owned(),
-        form => form.plain(number),
+        form => form.format_plain(number),
     }
 }

@@ -129,7 +129,7 @@ fn value<T: Value>(setting: &Setting, number: i64) -> Result<T, ConfigError> {
 
 fn default<T: Value>(name: &str) -> T {
     let setting = TOPIC_SETTINGS.iter().find(|setting| setting.name == name);
-    let number = setting.and_then(|setting| setting.form.read(setting.default).ok());
+    let number = setting.and_then(|setting| setting.form.parse(setting.default).ok());
     let value = number.and_then(T::from_number);
     value.expect("every default in the table is a value of its setting")
 }
@@ -442,7 +442,7 @@ mod tests {
                     "compression" => word(&config.compression.unwrap()),
                     _ => continue,
                 };
-                assert_eq!(setting.form.plain(number), value);
+                assert_eq!(setting.form.format_plain(number), value);
             }
         }
     }

@@ -7,7 +7,7 @@ mod views;
 
 use headwater_client::types::Topic;
 use headwater_client::{Admin, Error};
-use headwater_settings::KEEPING_PATHS;
+use headwater_settings::RETENTION_PATHS;
 use settings::SettingArgs;
 use views::{TopicDescription, TopicList, TopicView};
 
@@ -176,7 +176,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 config: Some(config),
                 ..Topic::default()
             };
-            if paths.iter().any(|path| KEEPING_PATHS.contains(path)) {
+            if paths.iter().any(|path| RETENTION_PATHS.contains(path)) {
                 let told = yes || dry_run;
                 tiering::announce(&admin, session, &mut wanted, &paths, told).await?;
             }

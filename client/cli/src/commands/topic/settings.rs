@@ -30,7 +30,7 @@ fn flag(setting: &'static Setting) -> Arg {
     let read = |text: &str| match text {
         "default" => Ok(None),
         _ => {
-            let number = setting.form.read(text).map(Some);
+            let number = setting.form.parse(text).map(Some);
             number.map_err(|problem| format!("{text:?} {problem}"))
         }
     };

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use headwater_client::Admin;
 use headwater_client::types::{Topic, TopicConfig};
-use headwater_settings::{Effect, Units, delete_effect, move_effect};
+use headwater_settings::{Effect, Units, delete_effect, tiering_effect};
 
 use crate::failure::Outcome;
 use crate::session::Session;
@@ -33,7 +33,7 @@ pub(super) async fn announce(
     let after = after.map_err(|error| super::failed("change", &wanted.name, &error))?;
     let config = |topic: &Topic| topic.effective_config.unwrap_or_default();
     let (is, shall) = (config(&before), config(&after));
-    let says = |effect: &Effect| format!("{}: {}", before.name, effect.says);
+    let says = |effect: &Effect| format!("{}: {}", before.name, effect.description);
     if let Some(effect) = deleted(&is, &shall) {
         session.talk.note(says(&effect));
     }
@@ -49,7 +49,7 @@ pub(super) async fn announce(
         return Ok(());
     }
     let says = says(&effect);
-    if effect.asks && !yes {
+    if effect.needs_confirmation && !yes {
         return session.talk.confirm(&format!("{says}. Go on?"), false);
     }
     session.talk.note(says);
@@ -58,7 +58,7 @@ pub(super) async fn announce(
 
 /// The effect of a change on where records are stored, or `None` if it has none.
 fn effect(before: &TopicConfig, after: &TopicConfig) -> Option<Effect> {
-    move_effect(&(*before).into(), &(*after).into(), UNITS)
+    tiering_effect(&(*before).into(), &(*after).into(), UNITS)
 }
 
 /// The effect of a change on which records are deleted.
@@ -81,8 +81,12 @@ mod tests {
 
     fn check(before: TopicConfig, after: TopicConfig, asks: bool, words: &str) {
         let effect = effect(&before, &after).unwrap();
-        assert_eq!(effect.asks, asks, "{}", effect.says);
-        assert!(effect.says.contains(words), "{words}: {}", effect.says);
+        assert_eq!(effect.needs_confirmation, asks, "{}", effect.description);
+        assert!(
+            effect.description.contains(words),
+            "{words}: {}",
+            effect.description
+        );
     }
 
     const DAY: i64 = 86_400_000;

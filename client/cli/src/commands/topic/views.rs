@@ -47,7 +47,7 @@ impl Serialize for ConfigView {
         let value = |(setting, number): (&Setting, i64)| {
             let value = match setting.form {
                 Form::Switch => Value::from(number != 0),
-                Form::Choice(_) => Value::from(setting.form.plain(number)),
+                Form::Choice(_) => Value::from(setting.form.format_plain(number)),
                 _ => Value::from(number),
             };
             (setting.name, value)
@@ -72,7 +72,7 @@ fn shown(setting: &Setting, number: i64) -> String {
             show_duration(Duration::from_millis(ms))
         }
         (Form::Size(..) | Form::SizeOrUnlimited(..), Ok(bytes)) => show_bytes(bytes),
-        (form, _) => form.plain(number),
+        (form, _) => form.format_plain(number),
     }
 }
 
