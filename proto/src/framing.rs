@@ -6,12 +6,12 @@
 //! protocol](https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md), so the peer may use
 //! any implementation.
 
-mod calling;
-mod pieces;
+mod buffer;
+mod call;
 mod receiving;
 mod sending;
 
-pub use calling::call;
+pub use call::call;
 pub use receiving::{Check, Receiving};
 pub use sending::Sending;
 

@@ -100,7 +100,7 @@ impl<M: Message + Default> Receiving<M> {
             // Reserve all missing bytes at once, to avoid repeated copies while growing.
             let missing = self
                 .length
-                .map(|length| length.saturating_sub(self.come().remaining()));
+                .map(|length| length.saturating_sub(self.buffered().remaining()));
             self.open
                 .reserve(missing.unwrap_or_default().max(frame.len()));
             return self.open.extend_from_slice(&frame);
@@ -112,18 +112,18 @@ impl<M: Message + Default> Receiving<M> {
     }
 
     /// Returns all received bytes that are not yet decoded.
-    fn come(&mut self) -> Chain<&mut SegmentedBuf<Bytes>, &mut BytesMut> {
+    fn buffered(&mut self) -> Chain<&mut SegmentedBuf<Bytes>, &mut BytesMut> {
         (&mut self.closed).chain(&mut self.open)
     }
 
     /// Returns the length of the next message, once its prefix has arrived.
     fn next_length(&mut self) -> Result<Option<usize>, Status> {
         let limit = self.message_bytes_max;
-        let mut come = self.come();
-        if come.remaining() < PREFIX_BYTES {
+        let mut buffered = self.buffered();
+        if buffered.remaining() < PREFIX_BYTES {
             return Ok(None);
         }
-        let (is_compressed, length) = (come.get_u8() != 0, come.get_u32() as usize);
+        let (is_compressed, length) = (buffered.get_u8() != 0, buffered.get_u32() as usize);
         if is_compressed {
             return Err(Status::unimplemented(
                 "gRPC message compression is not supported: send it without grpc-encoding; \
@@ -145,14 +145,14 @@ impl<M: Message + Default> Receiving<M> {
         }
         let Some(length) = self
             .length
-            .filter(|length| *length <= self.come().remaining())
+            .filter(|length| *length <= self.buffered().remaining())
         else {
             return Ok(None);
         };
         if let Some(check) = self.check {
             check(&mut self.closed.clone().chain(&self.open[..]).take(length))?;
         }
-        let message = M::decode(self.come().take(length));
+        let message = M::decode(self.buffered().take(length));
         let message = message.map_err(|error| Status::internal(error.to_string()))?;
         self.length = None;
         if self.open.is_empty() {
@@ -194,7 +194,7 @@ impl<M: Message + Default> Receiving<M> {
         if let Some(status) = status.filter(|status| status.code() != Code::Ok) {
             return Err(status);
         }
-        match self.length.is_some() || self.come().has_remaining() {
+        match self.length.is_some() || self.buffered().has_remaining() {
             true => Err(Status::internal("the stream ends within a message")),
             false => Ok(None),
         }

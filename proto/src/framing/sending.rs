@@ -10,13 +10,13 @@ use http_body::{Body, Frame};
 use prost::Message;
 use tonic::Status;
 
-use super::pieces::Pieces;
+use super::buffer::EncodeBuffer;
 
 /// The body of a request or a response.
 #[derive(Debug)]
 pub struct Sending<S> {
     messages: S,
-    pieces: Pieces,
+    buffer: EncodeBuffer,
     side: Side,
     /// The final status of the message stream, until it is sent.
     end: Option<Status>,
@@ -43,7 +43,7 @@ impl<S> Sending<S> {
     fn new(messages: S, side: Side) -> Sending<S> {
         Sending {
             messages,
-            pieces: Pieces::default(),
+            buffer: EncodeBuffer::default(),
             side,
             end: None,
             has_ended: false,
@@ -57,11 +57,11 @@ where
     M: Message,
 {
     /// Encodes the ready messages until enough is buffered.
-    fn gather(&mut self, context: &mut Context<'_>) {
-        while !self.has_ended && !self.pieces.is_large() {
+    fn fill_buffer(&mut self, context: &mut Context<'_>) {
+        while !self.has_ended && !self.buffer.is_large() {
             let end = match self.messages.poll_next_unpin(context) {
                 Poll::Pending => return,
-                Poll::Ready(Some(Ok(message))) if self.pieces.put_message(&message) => continue,
+                Poll::Ready(Some(Ok(message))) if self.buffer.put_message(&message) => continue,
                 Poll::Ready(Some(Ok(_))) => {
                     Status::resource_exhausted("a message is larger than 4 GiB")
                 }
@@ -86,10 +86,10 @@ where
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-        let mut piece = self.pieces.pop();
+        let mut piece = self.buffer.pop();
         if piece.is_none() {
-            self.gather(context);
-            piece = self.pieces.pop();
+            self.fill_buffer(context);
+            piece = self.buffer.pop();
         }
         if let Some(piece) = piece {
             return Poll::Ready(Some(Ok(Frame::data(piece))));

@@ -95,24 +95,24 @@ fn received(frames: impl IntoIterator<Item = Bytes>) -> Vec<Result<ProduceStream
 }
 
 #[test]
-fn what_is_sent_is_received_however_it_is_cut() {
+fn messages_round_trip_however_the_frames_are_split() {
     let sent = messages();
     let (frames, _) = frames(Sending::request(stream::iter(
         sent.clone().into_iter().map(Ok),
     )));
-    let whole: Bytes = frames
+    let all_bytes: Bytes = frames
         .iter()
         .flatten()
         .copied()
         .collect::<BytesMut>()
         .freeze();
-    let mut cuts = vec![frames];
+    let mut splits = vec![frames];
     for size in [1, 7, 1000, LARGE_BYTES, usize::MAX] {
-        let cut = whole.chunks(size.min(whole.len()));
-        cuts.push(cut.map(Bytes::copy_from_slice).collect());
+        let split = all_bytes.chunks(size.min(all_bytes.len()));
+        splits.push(split.map(Bytes::copy_from_slice).collect());
     }
-    for cut in cuts {
-        let received: Vec<_> = received(cut).into_iter().map(Result::unwrap).collect();
+    for split in splits {
+        let received: Vec<_> = received(split).into_iter().map(Result::unwrap).collect();
         assert_eq!(received, sent);
     }
 }
@@ -138,20 +138,20 @@ fn the_length_of_a_message_is_known_before_its_body_is_read() {
 }
 
 #[test]
-fn it_is_what_other_grpc_sends_and_understands() {
+fn the_encoding_is_standard_grpc_framing() {
     let sent = messages();
     let (frames, _) = frames(Sending::request(stream::iter(
         sent.clone().into_iter().map(Ok),
     )));
-    let mut whole = frames.into_iter().flatten().collect::<VecDeque<u8>>();
+    let mut all_bytes = frames.into_iter().flatten().collect::<VecDeque<u8>>();
     for message in sent {
         let encoded = message.encode_to_vec();
-        let prefix: Vec<u8> = whole.drain(..5).collect();
+        let prefix: Vec<u8> = all_bytes.drain(..5).collect();
         assert_eq!(prefix[0], 0);
         assert_eq!(prefix[1..], (encoded.len() as u32).to_be_bytes());
-        assert!(whole.drain(..encoded.len()).eq(encoded));
+        assert!(all_bytes.drain(..encoded.len()).eq(encoded));
     }
-    assert!(whole.is_empty());
+    assert!(all_bytes.is_empty());
 }
 
 #[test]
@@ -167,13 +167,13 @@ fn a_large_batch_is_never_copied() {
 }
 
 #[test]
-fn small_messages_leave_together_and_large_ones_when_they_are_asked_for() {
+fn small_messages_are_coalesced_and_large_ones_are_pulled_on_demand() {
     let small = (0..10).map(|seq| Ok(message(seq, Bytes::from_static(b"small"))));
     assert_eq!(frames(Sending::request(stream::iter(small))).0.len(), 1);
 
-    let mut asked_for = 0;
+    let mut pulled = 0;
     let large = stream::iter(0..10).map(|seq| {
-        asked_for += 1;
+        pulled += 1;
         Ok(message(seq, Bytes::from(vec![0; LARGE_BYTES])))
     });
     let mut body = Sending::request(large);
@@ -183,11 +183,11 @@ fn small_messages_leave_together_and_large_ones_when_they_are_asked_for() {
     .unwrap()
     .unwrap();
     drop(body);
-    assert_eq!(asked_for, 1);
+    assert_eq!(pulled, 1);
 }
 
 #[test]
-fn a_status_follows_the_answers_and_ends_them() {
+fn a_status_follows_the_responses_and_ends_the_stream() {
     let end = |last: Vec<Result<ProduceStreamRequest, Status>>| {
         let (frames, status) = frames(Sending::answer(stream::iter(last)));
         (frames.len(), status.unwrap().code())
@@ -195,20 +195,20 @@ fn a_status_follows_the_answers_and_ends_them() {
     assert_eq!(end(vec![]), (0, Code::Ok));
     assert_eq!(end(vec![Ok(message(1, Bytes::new()))]), (1, Code::Ok));
     let failed = Err(Status::not_found("no topic"));
-    let behind = Ok(message(2, Bytes::new()));
+    let after_error = Ok(message(2, Bytes::new()));
     assert_eq!(
-        end(vec![Ok(message(1, Bytes::new())), failed, behind]),
+        end(vec![Ok(message(1, Bytes::new())), failed, after_error]),
         (1, Code::NotFound)
     );
 }
 
 #[test]
-fn a_status_of_the_other_side_comes_after_its_messages() {
-    let answers = [
+fn the_peers_status_arrives_after_its_messages() {
+    let responses = [
         Ok(message(1, Bytes::new())),
         Err(Status::not_found("no topic")),
     ];
-    let body = Body::new(Sending::answer(stream::iter(answers)));
+    let body = Body::new(Sending::answer(stream::iter(responses)));
     let mut received = Receiving::<ProduceStreamRequest>::new(body, MESSAGE_BYTES_MAX);
     assert!(block_on(received.message()).unwrap().is_some());
     assert_eq!(
@@ -222,26 +222,26 @@ fn a_status_of_the_other_side_comes_after_its_messages() {
 }
 
 #[test]
-fn what_is_wrong_is_refused_before_it_takes_memory() {
-    let refused = |bytes: &[u8]| {
+fn invalid_frames_are_rejected_before_memory_is_allocated() {
+    let rejected = |bytes: &[u8]| {
         let received = received([Bytes::copy_from_slice(bytes)]);
         let [Err(status)] = &received[..] else {
             panic!("{received:?}");
         };
         status.code()
     };
-    assert_eq!(refused(&[0, 0xff, 0xff, 0xff, 0xff]), Code::OutOfRange);
-    assert_eq!(refused(&[1, 0, 0, 0, 1, 0]), Code::Unimplemented);
+    assert_eq!(rejected(&[0, 0xff, 0xff, 0xff, 0xff]), Code::OutOfRange);
+    assert_eq!(rejected(&[1, 0, 0, 0, 1, 0]), Code::Unimplemented);
     assert_eq!(
-        refused(&[0, 0, 0, 0, 2, 0xff, 0xff]),
+        rejected(&[0, 0, 0, 0, 2, 0xff, 0xff]),
         Code::Internal,
         "no such message"
     );
     assert_eq!(
-        refused(&[0, 0, 0, 0, 2, 0]),
+        rejected(&[0, 0, 0, 0, 2, 0]),
         Code::Internal,
         "half a message"
     );
-    assert_eq!(refused(&[0, 0, 0, 0, 2]), Code::Internal, "a prefix alone");
-    assert_eq!(refused(&[0, 0]), Code::Internal, "half a prefix");
+    assert_eq!(rejected(&[0, 0, 0, 0, 2]), Code::Internal, "a prefix alone");
+    assert_eq!(rejected(&[0, 0]), Code::Internal, "half a prefix");
 }

@@ -13,7 +13,7 @@ use tonic::{Code, Status};
 
 use super::{Receiving, Sending};
 
-type Cause = Box<dyn std::error::Error + Send + Sync>;
+type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Opens a streaming call. Each response message may have at most `response_bytes_max` bytes.
 ///
@@ -23,15 +23,15 @@ pub async fn call<S, Q, A>(
     mut service: S,
     path: &'static str,
     requests: impl Stream<Item = Q> + Send + Unpin + 'static,
-    answer_bytes_max: usize,
+    response_bytes_max: usize,
 ) -> Result<Receiving<A>, Status>
 where
-    S: GrpcService<Body, Error: Into<Cause>>,
-    S::ResponseBody: http_body::Body<Data = Bytes, Error: Into<Cause>> + Send + 'static,
+    S: GrpcService<Body, Error: Into<BoxError>>,
+    S::ResponseBody: http_body::Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     Q: Message + 'static,
     A: Message + Default,
 {
-    let failed = |error: S::Error| Status::from_error(error.into());
+    let to_status = |error: S::Error| Status::from_error(error.into());
     let request = http::Request::post(path)
         .version(http::Version::HTTP_2)
         .header(TE, "trailers")
@@ -39,20 +39,20 @@ where
         .body(Body::new(Sending::request(requests.map(Ok))))
         .expect("all parts are valid");
     let ready = poll_fn(|context| service.poll_ready(context));
-    ready.await.map_err(failed)?;
-    let answer = service.call(request).await.map_err(failed)?;
-    match Status::from_header_map(answer.headers()) {
+    ready.await.map_err(to_status)?;
+    let response = service.call(request).await.map_err(to_status)?;
+    match Status::from_header_map(response.headers()) {
         Some(status) if status.code() != Code::Ok => Err(status),
-        None if answer.status() != StatusCode::OK => Err(not_grpc(answer.status())),
+        None if response.status() != StatusCode::OK => Err(status_from_http(response.status())),
         _ => Ok(Receiving::new(
-            Body::new(answer.into_body()),
-            answer_bytes_max,
+            Body::new(response.into_body()),
+            response_bytes_max,
         )),
     }
 }
 
 /// Maps the HTTP status of a non-gRPC response to a gRPC status, as the gRPC specification does.
-fn not_grpc(status: StatusCode) -> Status {
+fn status_from_http(status: StatusCode) -> Status {
     let code = match status {
         StatusCode::BAD_REQUEST => Code::Internal,
         StatusCode::UNAUTHORIZED => Code::Unauthenticated,

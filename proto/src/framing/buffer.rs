@@ -17,12 +17,12 @@ use super::{LARGE_BYTES, PREFIX_BYTES};
 /// A buffer of encoded messages. Small fields are copied together; large ones are kept as separate
 /// chunks.
 #[derive(Debug, Default)]
-pub(super) struct Pieces {
+pub(super) struct EncodeBuffer {
     closed: VecDeque<Bytes>,
     open: BytesMut,
 }
 
-impl Pieces {
+impl EncodeBuffer {
     /// Appends a message with its prefix. Returns false, and appends nothing, if it exceeds gRPC's
     /// 32-bit length.
     pub(super) fn put_message(&mut self, message: &impl Message) -> bool {
@@ -52,7 +52,7 @@ impl Pieces {
 }
 
 // SAFETY: all methods that expose or advance spare capacity delegate to `open`.
-unsafe impl BufMut for Pieces {
+unsafe impl BufMut for EncodeBuffer {
     fn remaining_mut(&self) -> usize {
         self.open.remaining_mut()
     }
