@@ -302,7 +302,7 @@ impl Metrics {
     pub fn observe_recovery(&self, report: &RecoveryReport, elapsed: Duration) {
         let recovery = &self.recovery;
         recovery.scanned_bytes.inc_by(report.scanned_bytes);
-        if let Some(cut) = &report.cut {
+        if let Some(cut) = &report.truncation {
             recovery.cut_partitions.inc();
             recovery.cut_bytes.inc_by(cut.bytes);
         }

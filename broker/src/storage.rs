@@ -221,7 +221,7 @@ impl Storage {
 
     /// Marks the disk as full after a failed write, regardless of the last check.
     pub fn met_full(&self) {
-        self.guard.lock().met_full();
+        self.guard.lock().mark_full();
         self.set_full(true);
     }
 

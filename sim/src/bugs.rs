@@ -21,7 +21,7 @@ pub const BUGS: &[(&str, Bug)] = &[
     ("page-twice", Bug::PageTwice),
     ("upload-from-start", Bug::UploadFromStart),
     ("manifest-gap", Bug::ManifestGap),
-    ("refused-leaves-gap", Bug::RefusedLeavesGap),
+    ("refused-leaves-gap", Bug::RejectedLeavesGap),
     ("retain-counts-twice", Bug::RetainCountsTwice),
     ("retain-counts-gone", Bug::RetainCountsGone),
     ("read-skips-crc", Bug::ReadSkipsCrc),

@@ -7,7 +7,7 @@ mod reads;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use headwater_core::replica::Replica;
-use headwater_log::{Appended, Log, PartitionKey};
+use headwater_log::{AppendedBatch, Log, PartitionKey};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 use headwater_tier::{Head, RetainJob};
 use uuid::Uuid;
@@ -99,7 +99,7 @@ impl Check {
     /// Checks that an acknowledged batch is stored unchanged at the reported offset.
     pub(crate) fn acked(
         &self,
-        appended: Appended,
+        appended: AppendedBatch,
         batch: &Batch,
         epoch: LeaderEpoch,
     ) -> Result<(), String> {

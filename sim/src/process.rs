@@ -141,7 +141,7 @@ impl Simulation {
             log.log_start(),
             log.end(),
             log.local_start(),
-            report.cut,
+            report.truncation,
             replayed.bytes,
         ));
         assert_eq!(replayed.frames_lost, 0, "no frame that was synced is lost");

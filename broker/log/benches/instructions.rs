@@ -101,7 +101,7 @@ fn open() {
 
 /// Leader path: checks the producer sequence of each batch and appends it to the log.
 fn append() {
-    let (_folder, mut log) = empty();
+    let (_directory, mut log) = empty_log();
     let batches: Vec<Batch> = (0..BATCHES).map(batch).collect();
     measured(|| write(&mut log, &batches));
     assert_eq!(log.end(), Offset::new((BATCHES * RECORDS) as u64));
@@ -109,7 +109,7 @@ fn append() {
 
 /// Fetch path: reads all batches back and verifies them.
 fn read() {
-    let (_folder, mut log) = empty();
+    let (_directory, mut log) = empty_log();
     write(&mut log, &(0..BATCHES).map(batch).collect::<Vec<_>>());
     let end = log.end();
     let slice = measured(|| log.view().read(Offset::ZERO, end, 4 * BYTES_MAX)).expect("a slice");
@@ -123,14 +123,14 @@ fn write(log: &mut Log, batches: &[Batch]) {
     }
 }
 
-fn empty() -> (tempfile::TempDir, Log) {
-    let folder = tempfile::tempdir().expect("a temporary directory");
-    let log = log(folder.path());
-    (folder, log)
+fn empty_log() -> (tempfile::TempDir, Log) {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let log = log(directory.path());
+    (directory, log)
 }
 
-fn log(folder: &Path) -> Log {
-    let disk = Arc::new(OsDisk::open(folder).expect("a data directory"));
+fn log(directory: &Path) -> Log {
+    let disk = Arc::new(OsDisk::open(directory).expect("a data directory"));
     let marks = MarkStore::open(disk.clone(), 1).expect("sync marks");
     let (journal, _) =
         Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 1).expect("a journal");

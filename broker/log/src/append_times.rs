@@ -1,8 +1,8 @@
 //! Append times by the leader's wall clock. Time-based retention counts from them.
 
 use crate::checksum::crc32c;
-use crate::files::Fields;
-use crate::limits::{APPEND_MARK_MS_MIN, APPEND_MARKS_MAX};
+use crate::files::FieldReader;
+use crate::limits::{APPEND_MARKER_MS_MIN, APPEND_MARKERS_MAX};
 use headwater_record::Offset;
 use std::ops::Range;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ const ENTRY_BYTES: usize = 20;
 
 /// Offsets and append time of an appended batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Appended {
+pub struct AppendedBatch {
     pub base_offset: Offset,
     pub last_offset: Offset,
     /// Wall-clock time of the append. Never earlier than that of a previous batch, to a precision
@@ -23,12 +23,12 @@ pub struct Appended {
 /// Records that the record at `offset` was appended at `ms`: earlier records no later, and later
 /// records no earlier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct AppendMark {
+pub(crate) struct AppendTimeMarker {
     pub(crate) offset: Offset,
     pub(crate) ms: i64,
 }
 
-impl AppendMark {
+impl AppendTimeMarker {
     pub(crate) fn encode(self) -> [u8; ENTRY_BYTES] {
         let mut bytes = [0; ENTRY_BYTES];
         let (fields, crc) = bytes.split_at_mut(16);
@@ -39,9 +39,9 @@ impl AppendMark {
         bytes
     }
 
-    fn decode(bytes: &[u8]) -> Option<AppendMark> {
-        let mut fields = Fields(bytes);
-        let mark = AppendMark {
+    fn decode(bytes: &[u8]) -> Option<AppendTimeMarker> {
+        let mut fields = FieldReader(bytes);
+        let mark = AppendTimeMarker {
             offset: fields.offset()?,
             ms: fields.i64()?,
         };
@@ -54,15 +54,15 @@ impl AppendMark {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AppendTimes {
     /// Shared with views.
-    marks: Arc<Vec<AppendMark>>,
+    markers: Arc<Vec<AppendTimeMarker>>,
     /// Upper bound on the append time of all records.
     latest_ms: Option<i64>,
-    /// Number of entries in the file. Exceeds the length of `marks` if some failed verification.
+    /// Number of entries in the file. Exceeds the length of `markers` if some failed verification.
     file_entries: u64,
 }
 
 /// The file write that persists a change to the markers.
-pub(crate) enum MarkWrite {
+pub(crate) enum MarkerWrite {
     /// Write these bytes at this position.
     At(u64, Vec<u8>),
     /// Replace the whole file.
@@ -76,16 +76,17 @@ impl AppendTimes {
         let mut times = AppendTimes::default();
         for entry in bytes.chunks(ENTRY_BYTES) {
             times.file_entries += 1;
-            let Some(mark) = AppendMark::decode(entry) else {
+            let Some(mark) = AppendTimeMarker::decode(entry) else {
                 continue;
             };
-            let fits = |last: &AppendMark| last.offset < mark.offset && last.ms <= mark.ms;
-            if times.marks.last().is_none_or(fits) {
-                Arc::make_mut(&mut times.marks).push(mark);
+            let is_in_order =
+                |last: &AppendTimeMarker| last.offset < mark.offset && last.ms <= mark.ms;
+            if times.markers.last().is_none_or(is_in_order) {
+                Arc::make_mut(&mut times.markers).push(mark);
             }
         }
-        while times.marks.len() > APPEND_MARKS_MAX {
-            times.thin();
+        while times.markers.len() > APPEND_MARKERS_MAX {
+            times.downsample();
         }
         times
     }
@@ -102,33 +103,37 @@ impl AppendTimes {
 
     /// Records an append at `offset`. Returns its time (never earlier than the last marker), and
     /// the write to perform if a marker was added.
-    pub(crate) fn note(&mut self, offset: Offset, wall_ms: i64) -> (i64, Option<MarkWrite>) {
-        let floor_ms = self.marks.last().map_or(i64::MIN, |mark| mark.ms);
+    pub(crate) fn record_append(
+        &mut self,
+        offset: Offset,
+        wall_ms: i64,
+    ) -> (i64, Option<MarkerWrite>) {
+        let floor_ms = self.markers.last().map_or(i64::MIN, |mark| mark.ms);
         let ms = wall_ms.max(floor_ms);
         self.latest_ms = Some(self.latest_ms.map_or(ms, |latest| latest.max(ms)));
-        if !self.marks.is_empty() && ms < floor_ms.saturating_add(APPEND_MARK_MS_MIN) {
+        if !self.markers.is_empty() && ms < floor_ms.saturating_add(APPEND_MARKER_MS_MIN) {
             return (ms, None);
         }
-        let mark = AppendMark { offset, ms };
-        Arc::make_mut(&mut self.marks).push(mark);
-        if self.marks.len() > APPEND_MARKS_MAX {
-            self.thin();
+        let mark = AppendTimeMarker { offset, ms };
+        Arc::make_mut(&mut self.markers).push(mark);
+        if self.markers.len() > APPEND_MARKERS_MAX {
+            self.downsample();
             return (ms, Some(self.rewrite()));
         }
         let position = self.file_entries * ENTRY_BYTES as u64;
         self.file_entries += 1;
-        (ms, Some(MarkWrite::At(position, mark.encode().to_vec())))
+        (ms, Some(MarkerWrite::At(position, mark.encode().to_vec())))
     }
 
     /// Returns an upper bound on the append time of the records below `end`.
     pub(crate) fn latest_below(&self, end: Offset) -> Option<i64> {
-        let at = self.marks.partition_point(|mark| mark.offset < end);
-        self.marks.get(at).map(|mark| mark.ms).or(self.latest_ms)
+        let at = self.markers.partition_point(|mark| mark.offset < end);
+        self.markers.get(at).map(|mark| mark.ms).or(self.latest_ms)
     }
 
     /// Returns the offset and time of each marker in a range.
     pub(crate) fn within(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
-        let marks = self.marks.iter().map(|mark| (mark.offset, mark.ms));
+        let marks = self.markers.iter().map(|mark| (mark.offset, mark.ms));
         marks
             .filter(|(offset, _)| offsets.contains(offset))
             .collect()
@@ -142,33 +147,33 @@ impl AppendTimes {
 
     /// Returns a lower bound on the append time of the record at `offset`.
     pub(crate) fn earliest_at(&self, offset: Offset) -> Option<i64> {
-        let later = self.marks.partition_point(|mark| mark.offset <= offset);
-        self.marks.get(later.checked_sub(1)?).map(|mark| mark.ms)
+        let index = self.markers.partition_point(|mark| mark.offset <= offset);
+        self.markers.get(index.checked_sub(1)?).map(|mark| mark.ms)
     }
 
     /// Removes the markers at or above `end`. Returns the file's new contents if any were removed.
-    pub(crate) fn truncate(&mut self, end: Offset) -> Option<MarkWrite> {
-        let kept = self.marks.partition_point(|mark| mark.offset < end);
-        if kept == self.marks.len() {
+    pub(crate) fn truncate(&mut self, end: Offset) -> Option<MarkerWrite> {
+        let kept = self.markers.partition_point(|mark| mark.offset < end);
+        if kept == self.markers.len() {
             return None;
         }
-        Arc::make_mut(&mut self.marks).truncate(kept);
+        Arc::make_mut(&mut self.markers).truncate(kept);
         Some(self.rewrite())
     }
 
     /// Drops every second marker, but never the newest.
-    fn thin(&mut self) {
-        let newest = self.marks.len().saturating_sub(1);
+    fn downsample(&mut self) {
+        let newest = self.markers.len().saturating_sub(1);
         let mut at = 0;
-        Arc::make_mut(&mut self.marks).retain(|_| {
+        Arc::make_mut(&mut self.markers).retain(|_| {
             at += 1;
             (at - 1) % 2 == 0 || at - 1 == newest
         });
     }
 
-    fn rewrite(&mut self) -> MarkWrite {
-        self.file_entries = self.marks.len() as u64;
-        MarkWrite::Replace(self.marks.iter().flat_map(|mark| mark.encode()).collect())
+    fn rewrite(&mut self) -> MarkerWrite {
+        self.file_entries = self.markers.len() as u64;
+        MarkerWrite::Replace(self.markers.iter().flat_map(|mark| mark.encode()).collect())
     }
 }
 
@@ -176,15 +181,15 @@ impl AppendTimes {
 mod tests {
     use super::*;
 
-    fn written(times: &mut AppendTimes, appends: &[(u64, i64)]) -> Vec<u8> {
+    fn file_after_appends(times: &mut AppendTimes, appends: &[(u64, i64)]) -> Vec<u8> {
         let mut file = Vec::new();
         for &(offset, ms) in appends {
-            match times.note(Offset::new(offset), ms).1 {
-                Some(MarkWrite::At(position, bytes)) => {
+            match times.record_append(Offset::new(offset), ms).1 {
+                Some(MarkerWrite::At(position, bytes)) => {
                     assert_eq!(position, file.len() as u64);
                     file.extend(bytes);
                 }
-                Some(MarkWrite::Replace(bytes)) => file = bytes,
+                Some(MarkerWrite::Replace(bytes)) => file = bytes,
                 None => {}
             }
         }
@@ -192,28 +197,28 @@ mod tests {
     }
 
     #[test]
-    fn there_is_at_most_one_mark_a_minute_and_time_never_goes_back() {
+    fn at_most_one_marker_per_minute_and_time_is_monotonic() {
         let mut times = AppendTimes::default();
-        let file = written(
+        let file = file_after_appends(
             &mut times,
             &[(0, 1_000), (5, 30_000), (9, 500), (12, 61_000)],
         );
         assert_eq!(file.len(), 2 * ENTRY_BYTES);
         assert_eq!(times.latest_below(Offset::new(1)), Some(61_000));
         assert_eq!(times.earliest_at(Offset::new(11)), Some(1_000));
-        assert_eq!(times.note(Offset::new(13), 2_000).0, 61_000);
+        assert_eq!(times.record_append(Offset::new(13), 2_000).0, 61_000);
         let mut read = AppendTimes::decode(&file);
-        assert_eq!(read.marks, times.marks);
+        assert_eq!(read.markers, times.markers);
         assert_eq!(read.latest_below(Offset::new(99)), None);
         read.assume_latest(70_000);
         assert_eq!(read.latest_below(Offset::new(99)), Some(70_000));
     }
 
     #[test]
-    fn a_damaged_mark_only_makes_times_later() {
+    fn a_damaged_marker_only_makes_times_later() {
         let mut times = AppendTimes::default();
         let minutes: Vec<(u64, i64)> = (0..10).map(|n| (n * 7, n as i64 * 60_000)).collect();
-        let file = written(&mut times, &minutes);
+        let file = file_after_appends(&mut times, &minutes);
         for at in 0..file.len() {
             let mut damaged = file.clone();
             if let Some(byte) = damaged.get_mut(at) {
@@ -221,7 +226,7 @@ mod tests {
             }
             let mut read = AppendTimes::decode(&damaged);
             read.assume_latest(600_000);
-            assert_eq!(read.marks.len(), 9);
+            assert_eq!(read.markers.len(), 9);
             for end in 0..60 {
                 let end = Offset::new(end);
                 assert!(
@@ -233,12 +238,12 @@ mod tests {
     }
 
     #[test]
-    fn marks_are_thinned_to_their_bound() {
+    fn markers_are_downsampled_to_the_limit() {
         let mut times = AppendTimes::default();
         let minutes: Vec<(u64, i64)> = (0..5_000).map(|n| (n, n as i64 * 60_000)).collect();
-        let file = written(&mut times, &minutes);
-        assert!(times.marks.len() <= APPEND_MARKS_MAX);
-        assert_eq!(AppendTimes::decode(&file).marks, times.marks);
+        let file = file_after_appends(&mut times, &minutes);
+        assert!(times.markers.len() <= APPEND_MARKERS_MAX);
+        assert_eq!(AppendTimes::decode(&file).markers, times.markers);
         assert_eq!(times.latest_below(Offset::new(4_999)), Some(4_999 * 60_000));
     }
 }

@@ -1,7 +1,7 @@
 //! Clean shutdown, and the `state` file that lets the next startup skip scanning the log.
 
 use crate::LogError;
-use crate::files::{self, Fields, STATE};
+use crate::files::{self, FieldReader, STATE};
 use crate::frame::{frame, unframe};
 use crate::log::Log;
 use headwater_record::Offset;
@@ -45,7 +45,7 @@ impl ClosedState {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Option<ClosedState> {
-        let mut fields = Fields(unframe(MAGIC, bytes).ok()?);
+        let mut fields = FieldReader(unframe(MAGIC, bytes).ok()?);
         let mut state = ClosedState {
             log_start: fields.offset()?,
             end: fields.offset()?,
@@ -71,13 +71,13 @@ impl Log {
     /// nothing if the log is unchanged since a clean start.
     pub fn close(mut self) -> Result<(), LogError> {
         self.check_usable()?;
-        if self.unchanged {
+        if self.state_file_is_current {
             return Ok(());
         }
         self.sync_all()?;
         self.active().seal_index(&self.env);
         if !self.producers.is_empty() {
-            self.write_producers();
+            self.write_producer_snapshot();
         }
         let segments = self.segments.iter();
         let state = ClosedState {
@@ -98,7 +98,7 @@ impl Log {
         };
         // No rename or sync is needed: a torn file fails verification, and the log is scanned
         // instead.
-        let path = files::named(self.key, STATE);
+        let path = files::named_path(self.key, STATE);
         let bytes = state.encode();
         let written = self.env.disk.open(&path, true).and_then(|file| {
             file.truncate(0)?;

@@ -21,15 +21,15 @@ pub struct Now {
 }
 
 impl Now {
-    /// Returns whether records appended no later than `latest_ms` have been retained for `kept_ms`.
+    /// Returns whether records appended no later than `latest_ms` have been retained for `retention_ms`.
     /// False if either is `None`: retention is unlimited, or the records may have just been
     /// appended.
-    pub fn is_past(self, latest_ms: Option<i64>, kept_ms: Option<u64>) -> bool {
-        let (Some(latest_ms), Some(kept_ms)) = (latest_ms, kept_ms) else {
+    pub fn is_expired(self, latest_ms: Option<i64>, retention_ms: Option<u64>) -> bool {
+        let (Some(latest_ms), Some(retention_ms)) = (latest_ms, retention_ms) else {
             return false;
         };
-        let kept_ms = i64::try_from(kept_ms).unwrap_or(i64::MAX);
-        latest_ms.saturating_add(kept_ms) <= self.wall_ms
+        let retention_ms = i64::try_from(retention_ms).unwrap_or(i64::MAX);
+        latest_ms.saturating_add(retention_ms) <= self.wall_ms
     }
 }
 
@@ -56,7 +56,7 @@ impl LogConfig {
     /// Returns the age at which a segment is rolled. Retention deletes whole segments, so a segment
     /// that stayed active longer than the retention time would keep its first records too long.
     pub(crate) fn segment_age_ms(&self) -> u64 {
-        let kept_ms = self.retention_ms.unwrap_or(u64::MAX);
-        self.segment_ms.min(kept_ms.max(RETENTION_ROLL_MS_MIN))
+        let retention_ms = self.retention_ms.unwrap_or(u64::MAX);
+        self.segment_ms.min(retention_ms.max(RETENTION_ROLL_MS_MIN))
     }
 }

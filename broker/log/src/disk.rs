@@ -97,8 +97,8 @@ pub(crate) fn create_dir_all_synced(disk: &dyn Disk, dir: &Path) -> io::Result<(
     disk.create_dir_all(dir)?;
     // Sync from the root down, so that every durable entry has a durable parent. Existing
     // directories are synced too: they may have been created but never synced.
-    let above: Vec<&Path> = dir.ancestors().skip(1).collect();
-    above
+    let ancestors: Vec<&Path> = dir.ancestors().skip(1).collect();
+    ancestors
         .into_iter()
         .rev()
         .try_for_each(|parent| disk.sync_dir(parent))

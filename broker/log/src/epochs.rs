@@ -1,7 +1,7 @@
 //! The leader epoch history of a log, used to detect divergence and to validate the epochs of
 //! batches.
 
-use crate::files::Fields;
+use crate::files::FieldReader;
 use crate::frame::{frame, unframe};
 use headwater_record::{LeaderEpoch, Offset};
 use std::ops::Range;
@@ -37,18 +37,18 @@ impl Epochs {
 
     /// Returns the epoch of the batch at `offset`, or `None` before the first epoch.
     pub fn at(&self, offset: Offset) -> Option<LeaderEpoch> {
-        let later = self.entries.partition_point(|&(_, start)| start <= offset);
-        let (epoch, _) = self.entries.get(later.checked_sub(1)?)?;
+        let next_index = self.entries.partition_point(|&(_, start)| start <= offset);
+        let (epoch, _) = self.entries.get(next_index.checked_sub(1)?)?;
         Some(*epoch)
     }
 
     /// Returns the epochs that overlap a range, with their start offsets. The first may start
     /// before the range.
     pub(crate) fn covering(&self, offsets: Range<Offset>) -> Vec<(LeaderEpoch, Offset)> {
-        let later = self
+        let next_index = self
             .entries
             .partition_point(|&(_, start)| start <= offsets.start);
-        let from = self.entries.iter().skip(later.saturating_sub(1));
+        let from = self.entries.iter().skip(next_index.saturating_sub(1));
         from.take_while(|&&(_, start)| start < offsets.end)
             .copied()
             .collect()
@@ -57,10 +57,15 @@ impl Epochs {
     /// Returns the largest epoch at or below `epoch` and its end offset: the start of the next
     /// epoch, or `end` if there is none.
     pub(crate) fn end_of(&self, epoch: LeaderEpoch, end: Offset) -> Option<(LeaderEpoch, Offset)> {
-        let later = self.entries.partition_point(|&(known, _)| known <= epoch);
-        let (known, _) = self.entries.get(later.checked_sub(1)?)?;
-        let epoch_end = self.entries.get(later).map_or(end, |&(_, start)| start);
-        Some((*known, epoch_end))
+        let next_index = self
+            .entries
+            .partition_point(|&(entry_epoch, _)| entry_epoch <= epoch);
+        let (entry_epoch, _) = self.entries.get(next_index.checked_sub(1)?)?;
+        let epoch_end = self
+            .entries
+            .get(next_index)
+            .map_or(end, |&(_, start)| start);
+        Some((*entry_epoch, epoch_end))
     }
 
     /// Returns the start offset of the first epoch.
@@ -89,9 +94,9 @@ impl Epochs {
     }
 
     /// Removes the epochs that end at or below `offset`.
-    pub fn forget_below(&mut self, offset: Offset) {
-        let later = self.entries.partition_point(|&(_, start)| start <= offset);
-        self.entries.drain(..later.saturating_sub(1));
+    pub fn remove_below(&mut self, offset: Offset) {
+        let next_index = self.entries.partition_point(|&(_, start)| start <= offset);
+        self.entries.drain(..next_index.saturating_sub(1));
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -105,12 +110,12 @@ impl Epochs {
 
     /// Returns `None` unless the bytes are exactly an output of [`Epochs::encode`].
     pub(crate) fn decode(bytes: &[u8]) -> Option<Epochs> {
-        let mut fields = Fields(unframe(MAGIC, bytes).ok()?);
+        let mut fields = FieldReader(unframe(MAGIC, bytes).ok()?);
         let mut entries = Vec::new();
         while !fields.is_empty() {
             entries.push((LeaderEpoch(fields.u32()?), fields.offset()?));
         }
-        Epochs::checked(&entries)
+        Epochs::from_entries(&entries)
     }
 
     /// Appends the epochs of `other` for offsets from `from` on. Existing entries are kept.
@@ -132,12 +137,12 @@ impl Epochs {
 
     /// Builds a history from epochs and their start offsets. Returns `None` unless both strictly
     /// increase.
-    pub fn checked(entries: &[(LeaderEpoch, Offset)]) -> Option<Epochs> {
-        let grows = entries
+    pub fn from_entries(entries: &[(LeaderEpoch, Offset)]) -> Option<Epochs> {
+        let is_increasing = entries
             .iter()
             .zip(entries.iter().skip(1))
             .all(|(before, after)| before.0 < after.0 && before.1 < after.1);
-        grows.then(|| Epochs {
+        is_increasing.then(|| Epochs {
             entries: entries.to_vec(),
         })
     }
@@ -185,28 +190,28 @@ mod tests {
     }
 
     #[test]
-    fn what_follows_is_added_from_where_it_follows() {
+    fn extend_appends_epochs_from_the_given_offset() {
         let mut known = epochs(&[(1, 0), (2, 10)]);
         known.extend(&epochs(&[(2, 12), (4, 20)]), Offset::new(15));
         assert_eq!(known, epochs(&[(1, 0), (2, 10), (4, 20)]));
         known.extend(&epochs(&[(3, 18), (7, 30)]), Offset::new(40));
         assert_eq!(known, epochs(&[(1, 0), (2, 10), (4, 20), (7, 40)]));
-        known.forget_below(Offset::new(20));
+        known.remove_below(Offset::new(20));
         assert_eq!(known.at(Offset::new(19)), None);
         assert_eq!(known.at(Offset::new(39)), Some(LeaderEpoch(4)));
     }
 
     #[test]
-    fn epochs_that_do_not_grow_are_refused() {
+    fn non_increasing_epochs_are_rejected() {
         let entries = [
             (LeaderEpoch(2), Offset::new(0)),
             (LeaderEpoch(2), Offset::new(5)),
         ];
-        assert_eq!(Epochs::checked(&entries), None);
+        assert_eq!(Epochs::from_entries(&entries), None);
     }
 
     #[test]
-    fn an_epoch_without_records_gives_way_to_the_next() {
+    fn an_epoch_without_records_is_replaced_by_the_next() {
         assert_eq!(
             epochs(&[(1, 0), (2, 10), (3, 10)]),
             epochs(&[(1, 0), (3, 10)])
@@ -214,10 +219,10 @@ mod tests {
     }
 
     #[test]
-    fn a_flip_of_any_bit_or_a_cut_at_any_byte_is_noticed() {
-        let whole = epochs(&[(1, 0), (3, 10)]);
-        let bytes = whole.encode();
-        assert_eq!(Epochs::decode(&bytes), Some(whole));
+    fn any_bit_flip_or_truncation_is_detected() {
+        let original = epochs(&[(1, 0), (3, 10)]);
+        let bytes = original.encode();
+        assert_eq!(Epochs::decode(&bytes), Some(original));
         for at in 0..bytes.len() {
             assert_eq!(Epochs::decode(bytes.get(..at).unwrap_or_default()), None);
             for bit in 0..8 {

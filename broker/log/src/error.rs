@@ -28,7 +28,7 @@ pub enum LogError {
     /// The offset is not, or no longer, in the log.
     #[error("offset {requested} is out of range {start}..={end}")]
     OutOfRange {
-        asked: Offset,
+        requested: Offset,
         /// Log start offset.
         start: Offset,
         /// Log end offset.
@@ -39,7 +39,7 @@ pub enum LogError {
         "offset {requested} is not on this disk, where the log starts at {local_start}; read it from the tier"
     )]
     NotLocal {
-        asked: Offset,
+        requested: Offset,
         /// Local start offset.
         local_start: Offset,
     },

@@ -25,7 +25,7 @@ struct State {
     uses: u64,
     /// Incremented on every invalidation. A file opened before an invalidation must not be inserted
     /// after it: it may be stale.
-    forgotten: u64,
+    invalidations: u64,
 }
 
 struct Entry {
@@ -57,18 +57,18 @@ impl FileCache {
         path: &Path,
         open: impl FnOnce() -> io::Result<Arc<dyn DiskFile>>,
     ) -> io::Result<Arc<dyn DiskFile>> {
-        let forgotten = {
+        let invalidations = {
             let mut state = self.lock();
             if let Some(file) = state.touch(path) {
                 return Ok(file);
             }
-            state.forgotten
+            state.invalidations
         };
         // Open without the lock, so that a slow disk does not block other callers. If two callers
         // open the same file concurrently, one handle is cached and both work.
         let file = open()?;
         let mut state = self.lock();
-        if state.forgotten == forgotten {
+        if state.invalidations == invalidations {
             state.insert(path, Arc::clone(&file), self.files_max);
         }
         Ok(file)
@@ -80,24 +80,24 @@ impl FileCache {
     }
 
     /// Evicts a file. Call this before removing or renaming it. Readers' handles stay usable.
-    pub fn forget(&self, path: &Path) {
+    pub fn invalidate(&self, path: &Path) {
         let mut state = self.lock();
-        state.forgotten += 1;
-        state.drop_entry(path);
+        state.invalidations += 1;
+        state.remove_entry(path);
     }
 
     /// Evicts every file under a directory. Call this before removing or renaming the directory.
-    pub fn forget_dir(&self, dir: &Path) {
+    pub fn invalidate_dir(&self, dir: &Path) {
         let mut state = self.lock();
-        state.forgotten += 1;
-        let below: Vec<PathBuf> = state
+        state.invalidations += 1;
+        let paths: Vec<PathBuf> = state
             .open
             .keys()
             .filter(|path| path.starts_with(dir))
             .cloned()
             .collect();
-        for path in below {
-            state.drop_entry(&path);
+        for path in paths {
+            state.remove_entry(&path);
         }
     }
 
@@ -126,7 +126,7 @@ impl State {
     }
 
     fn insert(&mut self, path: &Path, file: Arc<dyn DiskFile>, files_max: usize) {
-        self.drop_entry(path);
+        self.remove_entry(path);
         while self.open.len() >= files_max {
             let (_, oldest) = self
                 .by_use
@@ -150,7 +150,7 @@ impl State {
         );
     }
 
-    fn drop_entry(&mut self, path: &Path) {
+    fn remove_entry(&mut self, path: &Path) {
         if let Some(entry) = self.open.remove(path) {
             self.by_use.remove(&entry.last_use);
         }
@@ -194,19 +194,19 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_keeps_its_file_whatever_the_cache_does() {
+    fn a_reader_keeps_its_file_after_eviction() {
         let (disk, paths) = disk_with(3);
         let cache = FileCache::new(1);
         let file = cache.get(&disk, &paths[0]).unwrap();
         cache.get(&disk, &paths[1]).unwrap();
-        cache.forget(&paths[1]);
+        cache.invalidate(&paths[1]);
         disk.remove_file(&paths[0]).unwrap();
         assert_eq!(read(&*file), "d/0");
         assert_eq!(cache.open_files(), 0);
     }
 
     #[test]
-    fn a_forgotten_file_is_opened_anew() {
+    fn an_invalidated_file_is_reopened() {
         let (disk, paths) = disk_with(2);
         let cache = FileCache::new(10);
         cache.get(&disk, &paths[0]).unwrap();
@@ -216,20 +216,20 @@ mod tests {
             "d/0",
             "still the old one"
         );
-        cache.forget(&paths[0]);
+        cache.invalidate(&paths[0]);
         assert_eq!(read(&*cache.get(&disk, &paths[0]).unwrap()), "d/1");
-        cache.forget_dir(Path::new("d"));
+        cache.invalidate_dir(Path::new("d"));
         assert_eq!(cache.open_files(), 0);
     }
 
     #[test]
-    fn a_file_replaced_while_it_is_being_opened_is_not_remembered() {
+    fn a_file_replaced_while_being_opened_is_not_cached() {
         let (disk, paths) = disk_with(2);
         let cache = FileCache::new(10);
         let open = || {
             let old = disk.open(&paths[0], false);
             disk.rename(&paths[1], &paths[0]).unwrap();
-            cache.forget(&paths[0]);
+            cache.invalidate(&paths[0]);
             old
         };
         let old = cache.get_or_open(&paths[0], open).unwrap();
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn an_absent_file_is_an_error_and_is_not_made() {
+    fn an_absent_file_is_an_error_and_is_not_created() {
         let (disk, _) = disk_with(0);
         let cache = FileCache::new(10);
         let error = cache.get(&disk, Path::new("none")).err().expect("an error");
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_the_caller_made_is_not_opened_again() {
+    fn a_file_put_by_the_caller_is_not_reopened() {
         let (disk, paths) = disk_with(1);
         let cache = FileCache::new(10);
         cache.put(&paths[0], disk.open(&paths[0], true).unwrap());

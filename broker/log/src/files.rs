@@ -25,17 +25,17 @@ pub(crate) fn partition_dir(key: PartitionKey) -> PathBuf {
 }
 
 /// `<offset, 20 digits>.<extension>` in the partition's directory.
-pub(crate) fn at_offset(key: PartitionKey, offset: Offset, extension: &str) -> PathBuf {
-    named(key, &offset_name(offset, extension))
+pub(crate) fn offset_path(key: PartitionKey, offset: Offset, extension: &str) -> PathBuf {
+    named_path(key, &offset_name(offset, extension))
 }
 
-/// Returns the file name part of [`at_offset`].
+/// Returns the file name part of [`offset_path`].
 pub(crate) fn offset_name(offset: Offset, extension: &str) -> String {
     format!("{:020}.{extension}", offset.get())
 }
 
 /// Returns the path of a file with a fixed name in the partition's directory.
-pub(crate) fn named(key: PartitionKey, name: &str) -> PathBuf {
+pub(crate) fn named_path(key: PartitionKey, name: &str) -> PathBuf {
     PathBuf::from(format!("topics/{}/{}/{name}", key.topic, key.index))
 }
 
@@ -44,7 +44,7 @@ pub(crate) fn dirs_to_root(key: PartitionKey) -> Vec<PathBuf> {
     partition_dir(key).ancestors().map(Path::to_owned).collect()
 }
 
-/// Parses the offset and extension of a name built by [`at_offset`].
+/// Parses the offset and extension of a name built by [`offset_path`].
 pub(crate) fn parse_name(name: &str) -> Option<(Offset, &str)> {
     let (digits, extension) = name.split_once('.')?;
     if digits.len() != 20 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -123,9 +123,9 @@ pub(crate) fn remove(disk: &dyn Disk, path: &Path) -> Result<(), LogError> {
 }
 
 /// Reads little-endian fields from the front of untrusted bytes. Returns `None` past the end.
-pub(crate) struct Fields<'a>(pub(crate) &'a [u8]);
+pub(crate) struct FieldReader<'a>(pub(crate) &'a [u8]);
 
-impl Fields<'_> {
+impl FieldReader<'_> {
     pub(crate) fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
         let (field, rest) = self.0.split_first_chunk::<N>()?;
         self.0 = rest;
@@ -153,7 +153,7 @@ impl Fields<'_> {
 
 /// The files in a partition's directory, by kind. Unknown names are ignored.
 #[derive(Debug, Default)]
-pub(crate) struct Names {
+pub(crate) struct PartitionFiles {
     /// Base offsets of the segments, in order.
     pub(crate) segments: Vec<Offset>,
     /// Offsets of the producer snapshots, in order.
@@ -166,10 +166,10 @@ pub(crate) struct Names {
     pub(crate) state: bool,
 }
 
-impl Names {
+impl PartitionFiles {
     /// Classifies a directory listing.
-    pub(crate) fn of(listing: Vec<(String, bool)>) -> Names {
-        let mut names = Names::default();
+    pub(crate) fn from_listing(listing: Vec<(String, bool)>) -> PartitionFiles {
+        let mut names = PartitionFiles::default();
         for (name, is_dir) in listing {
             if is_dir {
                 continue;

@@ -2,10 +2,10 @@
 //! CRC-32C of those fields and the payload, then the payload. Numbers are little-endian.
 
 use crate::checksum::{crc32c, crc32c_append};
-use crate::files::Fields;
+use crate::files::FieldReader;
 
 /// Size of the header that precedes the payload.
-const FRAME_BYTES: usize = 16;
+const HEADER_BYTES: usize = 16;
 const VERSION: u32 = 1;
 
 /// The error of decoding a frame.
@@ -13,7 +13,7 @@ const VERSION: u32 = 1;
 pub enum FrameError {
     /// The input is shorter than a frame header.
     #[error("{got} bytes are too short for a frame")]
-    NoFrame {
+    TooShort {
         /// Input length in bytes.
         got: usize,
     },
@@ -38,7 +38,7 @@ pub enum FrameError {
 /// Wraps a payload of less than 4 GiB in a frame.
 pub fn frame(magic: [u8; 4], payload: &[u8]) -> Vec<u8> {
     let length = u32::try_from(payload.len()).expect("frames are bounded");
-    let mut bytes = Vec::with_capacity(FRAME_BYTES + payload.len());
+    let mut bytes = Vec::with_capacity(HEADER_BYTES + payload.len());
     bytes.extend_from_slice(&magic);
     bytes.extend_from_slice(&VERSION.to_le_bytes());
     bytes.extend_from_slice(&length.to_le_bytes());
@@ -51,24 +51,24 @@ pub fn frame(magic: [u8; 4], payload: &[u8]) -> Vec<u8> {
 /// Verifies a frame that fills `bytes` exactly and returns its payload.
 pub fn unframe(magic: [u8; 4], bytes: &[u8]) -> Result<&[u8], FrameError> {
     let got = bytes.len();
-    let no_frame = FrameError::NoFrame { got };
-    let (head, payload) = bytes.split_at_checked(FRAME_BYTES).ok_or(no_frame)?;
-    let (head, crc) = head.split_at(FRAME_BYTES - 4);
-    let mut fields = Fields(head);
+    let too_short = FrameError::TooShort { got };
+    let (header, payload) = bytes.split_at_checked(HEADER_BYTES).ok_or(too_short)?;
+    let (header, crc) = header.split_at(HEADER_BYTES - 4);
+    let mut fields = FieldReader(header);
     if fields.array() != Some(magic) {
         return Err(FrameError::Magic);
     }
-    let version = fields.u32().ok_or(no_frame)?;
+    let version = fields.u32().ok_or(too_short)?;
     if version != VERSION {
         return Err(FrameError::Version { got: version });
     }
-    let expected = fields.u32().ok_or(no_frame)?;
+    let expected = fields.u32().ok_or(too_short)?;
     if expected as usize != payload.len() {
         let got = payload.len();
         return Err(FrameError::Length { got, expected });
     }
-    let expected = crc32c_append(crc32c(head), payload);
-    match Fields(crc).u32() == Some(expected) {
+    let expected = crc32c_append(crc32c(header), payload);
+    match FieldReader(crc).u32() == Some(expected) {
         true => Ok(payload),
         false => Err(FrameError::Checksum),
     }

@@ -45,20 +45,20 @@ pub enum DiskState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Decision {
     state: DiskState,
-    take_reserve: bool,
+    allocate_reserve: bool,
 }
 
 fn decide(limits: GuardLimits, state: DiskState, held_bytes: u64, space: DiskSpace) -> Decision {
-    let lacking_bytes = limits.reserve_bytes.saturating_sub(held_bytes);
-    let usable_bytes = space.free_bytes.saturating_sub(lacking_bytes);
+    let missing_reserve_bytes = limits.reserve_bytes.saturating_sub(held_bytes);
+    let usable_bytes = space.free_bytes.saturating_sub(missing_reserve_bytes);
     let state = match state {
         _ if usable_bytes < limits.low_bytes => DiskState::Full,
         _ if usable_bytes >= limits.high_bytes => DiskState::Ok,
-        between => between,
+        unchanged => unchanged,
     };
     Decision {
         state,
-        take_reserve: lacking_bytes > 0 && usable_bytes >= limits.low_bytes,
+        allocate_reserve: missing_reserve_bytes > 0 && usable_bytes >= limits.low_bytes,
     }
 }
 
@@ -82,10 +82,10 @@ impl DiskGuard {
         );
         let reserve = disk
             .open(Path::new(RESERVE_FILE), true)
-            .map_err(failed("open"))?;
-        let held_bytes = reserve.len().map_err(failed("open"))?;
+            .map_err(reserve_error("open"))?;
+        let held_bytes = reserve.len().map_err(reserve_error("open"))?;
         let was_full = disk.exists(Path::new(FULL_FILE));
-        let state = match was_full.map_err(failed("stat"))? {
+        let state = match was_full.map_err(reserve_error("stat"))? {
             true => DiskState::Full,
             false => DiskState::Ok,
         };
@@ -116,32 +116,32 @@ impl DiskGuard {
 
     /// Checks the free space, and reallocates a missing reserve if there is space for it. Blocking.
     pub fn check(&mut self) -> Result<DiskState, LogError> {
-        let space = self.disk.space().map_err(failed("measure"))?;
+        let space = self.disk.space().map_err(reserve_error("measure"))?;
         let decision = decide(self.limits, self.state, self.held_bytes, space);
-        self.turn(decision.state);
-        if decision.take_reserve {
-            self.take_reserve()?;
+        self.set_state(decision.state);
+        if decision.allocate_reserve {
+            self.allocate_reserve()?;
         }
         Ok(self.state)
     }
 
     /// Marks the disk as full after a write hit ENOSPC, regardless of the last check.
-    pub fn met_full(&mut self) {
-        self.turn(DiskState::Full);
+    pub fn mark_full(&mut self) {
+        self.set_state(DiskState::Full);
     }
 
     /// Sets the state and persists it for the next start. If the marker file cannot be created, the
     /// next start relies on its own check.
-    fn turn(&mut self, state: DiskState) {
+    fn set_state(&mut self, state: DiskState) {
         if std::mem::replace(&mut self.state, state) == state {
             return;
         }
         let path = Path::new(FULL_FILE);
-        let noted = match state {
+        let persisted = match state {
             DiskState::Full => self.disk.open(path, true).map(drop),
             DiskState::Ok => self.disk.remove_file(path),
         };
-        if let Err(error) = noted {
+        if let Err(error) = persisted {
             tracing::debug!(%error, "cannot update the disk-full marker file");
         }
     }
@@ -149,7 +149,7 @@ impl DiskGuard {
     /// Releases the reserve, so that a metadata write, checkpoint or deletion that hit ENOSPC can
     /// be retried. Returns the bytes freed, 0 if it was already released. Blocking.
     pub fn release_reserve(&mut self) -> Result<u64, LogError> {
-        self.turn(DiskState::Full);
+        self.set_state(DiskState::Full);
         let held_bytes = self.held_bytes;
         if held_bytes > 0 {
             self.shrink(0)?;
@@ -159,15 +159,15 @@ impl DiskGuard {
 
     /// Releases the reserve if free space is less than its size. Call this at startup before any
     /// write: recovery needs space, and nothing can be deleted until it is done. Blocking.
-    pub fn make_room(&mut self) -> Result<(), LogError> {
-        let space = self.disk.space().map_err(failed("measure"))?;
+    pub fn release_reserve_if_low(&mut self) -> Result<(), LogError> {
+        let space = self.disk.space().map_err(reserve_error("measure"))?;
         if space.free_bytes < self.limits.reserve_bytes {
             self.release_reserve()?;
         }
         Ok(())
     }
 
-    fn take_reserve(&mut self) -> Result<(), LogError> {
+    fn allocate_reserve(&mut self) -> Result<(), LogError> {
         match fill(&*self.reserve, self.limits.reserve_bytes) {
             Ok(()) => {
                 self.held_bytes = self.limits.reserve_bytes;
@@ -175,16 +175,18 @@ impl DiskGuard {
             }
             // Another writer used the space since it was measured.
             Err(error) if error.kind() == io::ErrorKind::StorageFull => {
-                self.turn(DiskState::Full);
+                self.set_state(DiskState::Full);
                 self.shrink(0)
             }
-            Err(error) => Err(failed("fill")(error)),
+            Err(error) => Err(reserve_error("fill")(error)),
         }
     }
 
     fn shrink(&mut self, len: u64) -> Result<(), LogError> {
-        self.reserve.truncate(len).map_err(failed("truncate"))?;
-        self.reserve.sync().map_err(failed("sync"))?;
+        self.reserve
+            .truncate(len)
+            .map_err(reserve_error("truncate"))?;
+        self.reserve.sync().map_err(reserve_error("sync"))?;
         self.held_bytes = len;
         Ok(())
     }
@@ -204,7 +206,7 @@ fn fill(file: &dyn DiskFile, len: u64) -> io::Result<()> {
     file.sync()
 }
 
-fn failed(action: &'static str) -> impl FnOnce(io::Error) -> LogError {
+fn reserve_error(action: &'static str) -> impl FnOnce(io::Error) -> LogError {
     move |source| LogError::Io {
         action,
         path: RESERVE_FILE.into(),
@@ -238,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn the_decision_follows_both_waters_and_counts_the_missing_reserve() {
+    fn the_decision_uses_both_watermarks_and_counts_the_missing_reserve() {
         let check = |state, held_bytes, free_bytes, expected: (DiskState, bool)| {
             let space = DiskSpace {
                 total_bytes: 1 << 30,
@@ -246,7 +248,7 @@ mod tests {
             };
             let decision = decide(LIMITS, state, held_bytes, space);
             assert_eq!(
-                (decision.state, decision.take_reserve),
+                (decision.state, decision.allocate_reserve),
                 expected,
                 "{free_bytes} free"
             );
@@ -271,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn produce_stops_below_low_water_and_comes_back_above_high_water() {
+    fn produce_stops_below_the_low_watermark_and_resumes_above_the_high_one() {
         let (_disk, mut guard, file) = setup(100);
         file.allocate(71 * 4096).unwrap();
         assert_eq!(guard.check().unwrap(), Full);
@@ -292,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn the_reserve_serves_once_and_is_taken_again_before_produce_comes_back() {
+    fn the_reserve_is_released_once_and_reallocated_before_produce_resumes() {
         let (disk, mut guard, file) = setup(100);
         file.allocate(90 * 4096).unwrap();
         assert_eq!(free(&disk), 0);
@@ -328,30 +330,33 @@ mod tests {
     }
 
     #[test]
-    fn a_start_gives_the_reserve_up_only_where_there_is_less_than_that() {
+    fn startup_releases_the_reserve_only_if_less_than_its_size_is_free() {
         let (disk, mut guard, file) = setup(100);
         file.allocate(80 * 4096).unwrap();
-        guard.make_room().unwrap();
+        guard.release_reserve_if_low().unwrap();
         assert_eq!(guard.reserve_held_bytes(), LIMITS.reserve_bytes);
         file.allocate(81 * 4096).unwrap();
-        guard.make_room().unwrap();
+        guard.release_reserve_if_low().unwrap();
         assert_eq!(free(&disk), LIMITS.reserve_bytes + 9 * 4096);
     }
 
     #[test]
-    fn a_reserve_that_another_takes_the_room_of_is_given_up_again() {
+    fn the_reserve_is_released_if_its_allocation_hits_enospc() {
         let (disk, mut guard, file) = setup(100);
         guard.release_reserve().unwrap();
         let fault = disk.inject(Fault::once(SimOp::Allocate).on_path(RESERVE_FILE).full());
         assert_eq!(guard.check().unwrap(), Full);
-        assert_eq!((disk.struck(fault), guard.reserve_held_bytes()), (1, 0));
+        assert_eq!(
+            (disk.trigger_count(fault), guard.reserve_held_bytes()),
+            (1, 0)
+        );
         drop(file);
         assert_eq!(guard.check().unwrap(), HasSpace);
         assert_eq!(guard.reserve_held_bytes(), LIMITS.reserve_bytes);
     }
 
     #[test]
-    fn a_smaller_reserve_is_cut_at_open_and_a_write_that_met_enospc_counts() {
+    fn the_reserve_shrinks_at_open_and_enospc_marks_the_disk_full() {
         let (disk, guard, _file) = setup(100);
         drop(guard);
         let limits = GuardLimits {
@@ -360,13 +365,13 @@ mod tests {
         };
         let mut guard = DiskGuard::open(Arc::new(disk.clone()), limits).unwrap();
         assert_eq!((guard.reserve_held_bytes(), free(&disk)), (4096, 99 * 4096));
-        guard.met_full();
+        guard.mark_full();
         assert_eq!(guard.state(), Full);
         assert_eq!(guard.check().unwrap(), HasSpace);
     }
 
     #[test]
-    fn other_errors_are_passed_on() {
+    fn other_errors_are_propagated() {
         let (disk, mut guard, _file) = setup(100);
         disk.inject(Fault::once(SimOp::Truncate).on_path(RESERVE_FILE));
         let error = guard.release_reserve().unwrap_err();
@@ -383,14 +388,14 @@ mod tests {
     }
 
     #[test]
-    fn a_start_between_the_waters_goes_on_as_the_one_before() {
+    fn a_restart_between_the_watermarks_keeps_the_state() {
         let (disk, mut guard, file) = setup(60);
-        let between = || {
+        let state_after_restart = || {
             DiskGuard::open(Arc::new(disk.clone()), LIMITS)
                 .unwrap()
                 .state()
         };
-        assert_eq!(between(), HasSpace);
+        assert_eq!(state_after_restart(), HasSpace);
         file.write_at(&[&[7; 40 * 4096]], 0).unwrap();
         assert_eq!(guard.check().unwrap(), Full);
         file.truncate(20 * 4096).unwrap();
@@ -399,8 +404,14 @@ mod tests {
             (LIMITS.low_bytes..LIMITS.high_bytes).contains(&free),
             "{free}"
         );
-        assert_eq!((guard.check().unwrap(), between()), (Full, Full));
+        assert_eq!(
+            (guard.check().unwrap(), state_after_restart()),
+            (Full, Full)
+        );
         file.truncate(0).unwrap();
-        assert_eq!((guard.check().unwrap(), between()), (HasSpace, HasSpace));
+        assert_eq!(
+            (guard.check().unwrap(), state_after_restart()),
+            (HasSpace, HasSpace)
+        );
     }
 }

@@ -5,7 +5,7 @@ use crate::config::PartitionKey;
 use crate::files::{self, LOG, PRODUCERS, START};
 use crate::limits::JOURNAL_RUN_BYTES_MAX;
 use crate::shared::Shared;
-use crate::start::Starts;
+use crate::start::StartOffsets;
 use crate::{Disk, DiskFile, LogError};
 use bytes::Bytes;
 use headwater_record::{LeaderEpoch, Offset, batches};
@@ -28,11 +28,11 @@ pub struct SyncJob {
     /// The log's generation when the job was created.
     pub(crate) generation: u64,
     /// All unsynced data, if it is in a single segment whose directory entry is durable.
-    pub(crate) run: Option<Run>,
+    pub(crate) range: Option<UnsyncedRange>,
 }
 
 /// A contiguous range of unsynced bytes in one segment.
-pub(crate) struct Run {
+pub(crate) struct UnsyncedRange {
     pub(crate) file: Arc<dyn DiskFile>,
     /// The segment's base offset.
     pub(crate) base: Offset,
@@ -45,34 +45,34 @@ impl SyncJob {
     /// Returns the number of bytes to journal instead of syncing. Returns `None` if there are too
     /// many, or if the job covers more than appends to one segment.
     pub fn journal_bytes(&self) -> Option<u64> {
-        let bytes = self.run.as_ref().map(|run| run.to - run.from)?;
+        let bytes = self.range.as_ref().map(|range| range.to - range.from)?;
         (bytes <= JOURNAL_RUN_BYTES_MAX).then_some(bytes)
     }
 
     /// Returns whether the log was truncated after the job was created, which invalidates the job.
-    pub(crate) fn is_cut(&self) -> bool {
+    pub(crate) fn is_stale(&self) -> bool {
         self.shared.generation.load(Ordering::Acquire) != self.generation
     }
 
     /// Reads back the unsynced bytes. Returns `None` if they cannot be journaled, or differ from
     /// what was written; the fallback sync of the file then reports the error.
-    pub(crate) fn journal_run(&self) -> Result<Option<(&Run, Bytes)>, LogError> {
-        let Some((run, len)) = self.run.as_ref().zip(self.journal_bytes()) else {
+    pub(crate) fn read_for_journal(&self) -> Result<Option<(&UnsyncedRange, Bytes)>, LogError> {
+        let Some((range, len)) = self.range.as_ref().zip(self.journal_bytes()) else {
             return Ok(None);
         };
         let mut bytes = vec![0; len as usize];
-        let got = run.file.read_at(&mut bytes, run.from);
-        let got = got.map_err(|source| self.failed("read", run.base, source))?;
+        let got = range.file.read_at(&mut bytes, range.from);
+        let got = got.map_err(|source| self.io_error("read", range.base, source))?;
         bytes.truncate(got);
         let bytes = Bytes::from(bytes);
-        let mut end = run.start;
+        let mut end = range.start;
         for batch in batches(bytes.clone()) {
             match batch {
                 Ok(batch) if batch.header().base_offset == end => end = batch.header().end_offset(),
                 _ => return Ok(None),
             }
         }
-        Ok((end == self.end).then_some((run, bytes)))
+        Ok((end == self.end).then_some((range, bytes)))
     }
 
     /// Syncs the files and directories. After an error, durability is unknown and this process must
@@ -80,13 +80,13 @@ impl SyncJob {
     pub fn run(&self) -> Result<(), LogError> {
         for (base, file) in &self.files {
             file.sync()
-                .map_err(|source| self.failed("sync", *base, source))?;
+                .map_err(|source| self.io_error("sync", *base, source))?;
         }
         files::sync_dirs(&*self.disk, &self.dirs)
     }
 
-    fn failed(&self, action: &'static str, base: Offset, source: io::Error) -> LogError {
-        LogError::io(action, &files::at_offset(self.key, base, LOG))(source)
+    fn io_error(&self, action: &'static str, base: Offset, source: io::Error) -> LogError {
+        LogError::io(action, &files::offset_path(self.key, base, LOG))(source)
     }
 }
 
@@ -126,7 +126,7 @@ pub struct StartJob {
     /// At or above `log_start`.
     pub local_start: Offset,
     /// Base offset of the first retained segment.
-    pub(crate) kept_from: Offset,
+    pub(crate) first_retained_base: Offset,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) shared: Arc<Shared>,
     /// Ancestors of the partition's directory to sync, innermost first.
@@ -137,12 +137,12 @@ impl StartJob {
     /// Writes and syncs both offsets. Neither ever moves back, so jobs may run in any order.
     pub fn run(&self) -> Result<(), LogError> {
         self.shared.write_starts(|durable| {
-            let starts = durable.later(Starts::new(self.log_start, self.local_start));
+            let starts = durable.merge(StartOffsets::new(self.log_start, self.local_start));
             if starts == durable {
                 return Ok(durable);
             }
             self.sync_producers()?;
-            let path = files::named(self.key, START);
+            let path = files::named_path(self.key, START);
             files::replace(&*self.disk, &path, &starts.encode(), true)?;
             files::sync_dirs(&*self.disk, &self.dirs)?;
             Ok(starts)
@@ -152,7 +152,7 @@ impl StartJob {
     /// Syncs the producer snapshot at the first retained segment: it cannot be rebuilt once the
     /// earlier batches are deleted. Its directory is synced with the `start` file.
     fn sync_producers(&self) -> Result<(), LogError> {
-        let path = files::at_offset(self.key, self.kept_from, PRODUCERS);
+        let path = files::offset_path(self.key, self.first_retained_base, PRODUCERS);
         match self.disk.open(&path, false) {
             // The snapshot could not be written, or an older release removed it as superseded.
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),

@@ -17,7 +17,7 @@ use crate::jobs::SyncJob;
 use crate::limits::JOURNAL_FRAME_BYTES_MAX;
 use crate::planted::{self, Bug};
 use crate::{Disk, DiskFile, LogError, MarkStore, PartitionKey};
-use frame::{BlockHead, Draft, HEAD_BYTES};
+use frame::{BlockHeader, FrameBuilder, HEADER_BYTES};
 use headwater_record::Offset;
 use std::collections::HashMap;
 use std::io;
@@ -29,7 +29,7 @@ pub use replay::JournalReport;
 const JOURNAL_DIR: &str = "journal";
 
 /// A journal is created only if this multiple of its size is free on the disk.
-const FREE_SHARE: u64 = 4;
+const FREE_SPACE_FACTOR: u64 = 4;
 
 fn block_path(shard: usize, block: usize) -> PathBuf {
     Path::new(JOURNAL_DIR).join(format!("shard-{shard}-{block}"))
@@ -44,7 +44,7 @@ pub struct Journal {
     disk: Arc<dyn Disk>,
     limits: JournalLimits,
     salt: u64,
-    lanes: Vec<Lane>,
+    shards: Vec<ShardJournal>,
 }
 
 /// Size limits of a journal.
@@ -65,7 +65,7 @@ impl JournalLimits {
     };
 }
 
-struct Lane {
+struct ShardJournal {
     state: Mutex<State>,
     checkpoint_ended: Condvar,
 }
@@ -76,13 +76,13 @@ struct State {
     /// Position of the next frame in the active block.
     position: u64,
     /// Number of the next frame.
-    next: u64,
+    next_frame: u64,
     /// Frames numbered below this are no longer needed.
     live_from: u64,
     /// The `live_from` recorded in the last written frame.
     written_live_from: u64,
     /// Segments with bytes that are durable only in the journal.
-    dirty: Files,
+    dirty: SegmentFiles,
     checkpoint_is_running: bool,
     failed: bool,
 }
@@ -91,12 +91,12 @@ struct Block {
     number: usize,
     file: Option<Arc<dyn DiskFile>>,
     /// Number of the block's last frame; 0 if it has none.
-    last: u64,
+    last_frame: u64,
 }
 
 /// Open segment files by partition and base offset. They stay open because closing a handle could
 /// lose a write-back error.
-type Files = HashMap<(PartitionKey, Offset), Arc<dyn DiskFile>>;
+type SegmentFiles = HashMap<(PartitionKey, Offset), Arc<dyn DiskFile>>;
 
 impl Journal {
     /// Durably replays the journals into their segments, raises those partitions' sync marks, and
@@ -110,15 +110,15 @@ impl Journal {
         salt: u64,
     ) -> Result<(Journal, JournalReport), LogError> {
         let report = replay::replay(&*disk, Path::new(JOURNAL_DIR), marks)?;
-        let lanes = (0..shards).map(|_| Lane {
+        let journals = (0..shards).map(|_| ShardJournal {
             state: Mutex::new(State {
                 active: Block::new(0),
                 other: Block::new(1),
-                position: HEAD_BYTES as u64,
-                next: 1,
+                position: HEADER_BYTES as u64,
+                next_frame: 1,
                 live_from: 1,
                 written_live_from: 1,
-                dirty: Files::new(),
+                dirty: SegmentFiles::new(),
                 checkpoint_is_running: false,
                 failed: false,
             }),
@@ -128,7 +128,7 @@ impl Journal {
             disk,
             limits,
             salt,
-            lanes: lanes.collect(),
+            shards: journals.collect(),
         };
         Ok((journal, report))
     }
@@ -146,39 +146,41 @@ impl Journal {
     pub fn write(&self, shard: usize, jobs: &[&SyncJob]) -> Result<bool, LogError> {
         let mut state = self.lock(shard);
         state.check_usable()?;
-        let mut draft = Draft::default();
-        let mut files = Files::new();
-        for job in jobs.iter().filter(|job| !job.is_cut()) {
-            let Some((run, bytes)) = job.journal_run()? else {
+        let mut builder = FrameBuilder::default();
+        let mut files = SegmentFiles::new();
+        for job in jobs.iter().filter(|job| !job.is_stale()) {
+            let Some((range, bytes)) = job.read_for_journal()? else {
                 return Ok(false);
             };
-            draft.run(job.key, run.base, run.from, job.end, &bytes);
-            files.insert((job.key, run.base), Arc::clone(&run.file));
-            if draft.len() >= JOURNAL_FRAME_BYTES_MAX.min(self.limits.block_bytes / 4) {
-                let (draft, files) = (std::mem::take(&mut draft), std::mem::take(&mut files));
-                if !self.put_runs(shard, &mut state, draft, files)? {
+            builder.push_run(job.key, range.base, range.from, job.end, &bytes);
+            files.insert((job.key, range.base), Arc::clone(&range.file));
+            if builder.len() >= JOURNAL_FRAME_BYTES_MAX.min(self.limits.block_bytes / 4) {
+                let (builder, files) = (std::mem::take(&mut builder), std::mem::take(&mut files));
+                if !self.write_runs(shard, &mut state, builder, files)? {
                     return Ok(false);
                 }
             }
         }
-        Ok(draft.is_empty() || self.put_runs(shard, &mut state, draft, files)?)
+        Ok(builder.is_empty() || self.write_runs(shard, &mut state, builder, files)?)
     }
 
-    fn put_runs(
+    fn write_runs(
         &self,
         shard: usize,
         state: &mut State,
-        draft: Draft,
-        files: Files,
+        builder: FrameBuilder,
+        files: SegmentFiles,
     ) -> Result<bool, LogError> {
-        let waiting = |at: &&(PartitionKey, Offset)| !state.dirty.contains_key(*at);
-        let more = files.keys().filter(waiting).count();
-        if state.dirty.len() + more > self.limits.files_max || !self.put(shard, state, draft)? {
+        let is_new = |segment: &&(PartitionKey, Offset)| !state.dirty.contains_key(*segment);
+        let new_files = files.keys().filter(is_new).count();
+        if state.dirty.len() + new_files > self.limits.files_max
+            || !self.write_frame(shard, state, builder)?
+        {
             return Ok(false);
         }
-        for (at, file) in files {
+        for (segment, file) in files {
             // Keep the first handle: it receives every write-back error since it was opened.
-            state.dirty.entry(at).or_insert(file);
+            state.dirty.entry(segment).or_insert(file);
         }
         Ok(true)
     }
@@ -189,32 +191,36 @@ impl Journal {
         let mut state = self.wait_for_checkpoint(shard);
         state.check_usable()?;
         // Obsolete frames are still replayed until a durable frame records that they are obsolete.
-        if state.written_live_from == state.next {
+        if state.written_live_from == state.next_frame {
             return Ok(());
         }
-        let (forgotten, others): (Files, Files) = std::mem::take(&mut state.dirty)
+        let (forgotten, others): (SegmentFiles, SegmentFiles) = std::mem::take(&mut state.dirty)
             .into_iter()
-            .partition(|((of, _), _)| *of == key);
+            .partition(|((partition, _), _)| *partition == key);
         state.dirty = others;
-        state.settle(sync_files(&forgotten))?;
-        let mut draft = Draft::default();
-        draft.forget(key);
-        if self.put(shard, &mut state, draft)? {
+        state.fail_on_error(sync_files(&forgotten))?;
+        let mut builder = FrameBuilder::default();
+        builder.push_forget(key);
+        if self.write_frame(shard, &mut state, builder)? {
             return Ok(());
         }
         // No space for a frame: sync all segments, so that no frame is needed.
         let dirty = std::mem::take(&mut state.dirty);
-        state.settle(sync_files(&dirty))?;
-        self.empty(shard, &mut state)
+        state.fail_on_error(sync_files(&dirty))?;
+        self.mark_empty(shard, &mut state)
     }
 
     /// Starts a checkpoint if one is due: the other block is still needed, many files are dirty, or
-    /// the caller sets `long` because much time has passed. Returns `None` while another checkpoint
+    /// the caller sets `is_overdue` because much time has passed. Returns `None` while another checkpoint
     /// is running.
-    pub fn begin_checkpoint(self: &Arc<Self>, shard: usize, long: bool) -> Option<Checkpoint> {
+    pub fn begin_checkpoint(
+        self: &Arc<Self>,
+        shard: usize,
+        is_overdue: bool,
+    ) -> Option<Checkpoint> {
         let mut state = self.lock(shard);
-        let due = long
-            || state.other.last >= state.live_from
+        let due = is_overdue
+            || state.other.last_frame >= state.live_from
             || state.dirty.len() >= self.limits.files_max / 2;
         if !due || state.checkpoint_is_running || state.failed || state.dirty.is_empty() {
             return None;
@@ -223,7 +229,7 @@ impl Journal {
         Some(Checkpoint {
             journal: Arc::clone(self),
             shard,
-            upto: state.next,
+            end_frame: state.next_frame,
             files: std::mem::take(&mut state.dirty).into_iter().collect(),
             has_succeeded: false,
         })
@@ -236,89 +242,96 @@ impl Journal {
         state.check_usable()?;
         let dirty = std::mem::take(&mut state.dirty);
         let synced = sync_files(&dirty).and_then(|()| marks.sync(shard));
-        state.settle(synced)?;
-        match state.next {
+        state.fail_on_error(synced)?;
+        match state.next_frame {
             1 => Ok(()),
-            _ => self.empty(shard, &mut state),
+            _ => self.mark_empty(shard, &mut state),
         }
     }
 
     /// Durably records that no frame is needed. All journaled data must already be synced in its
     /// segments.
-    fn empty(&self, shard: usize, state: &mut State) -> Result<(), LogError> {
-        state.live_from = state.next;
-        if self.make_room(shard, state, HEAD_BYTES as u64)? {
-            state.live_from = state.next + 1;
-            if self.append(shard, state, Draft::default())? {
+    fn mark_empty(&self, shard: usize, state: &mut State) -> Result<(), LogError> {
+        state.live_from = state.next_frame;
+        if self.ensure_capacity(shard, state, HEADER_BYTES as u64)? {
+            state.live_from = state.next_frame + 1;
+            if self.append(shard, state, FrameBuilder::default())? {
                 return Ok(());
             }
         }
-        state.settle(Err(LogError::Failed))
+        state.fail_on_error(Err(LogError::Failed))
     }
 
-    fn put(&self, shard: usize, state: &mut State, draft: Draft) -> Result<bool, LogError> {
-        if !self.make_room(shard, state, draft.len())? {
+    fn write_frame(
+        &self,
+        shard: usize,
+        state: &mut State,
+        builder: FrameBuilder,
+    ) -> Result<bool, LogError> {
+        if !self.ensure_capacity(shard, state, builder.len())? {
             return Ok(false);
         }
-        self.append(shard, state, draft)
+        self.append(shard, state, builder)
     }
 
     /// Switches to the other block if the frame does not fit. Returns `false` if that block is
     /// still needed or the disk is full.
-    fn make_room(&self, shard: usize, state: &mut State, len: u64) -> Result<bool, LogError> {
+    fn ensure_capacity(&self, shard: usize, state: &mut State, len: u64) -> Result<bool, LogError> {
         // Leave space after the frames for the frame that frees the other block, and for the second
         // copy of the block header.
-        let room = self
+        let capacity = self
             .limits
             .block_bytes
-            .saturating_sub(2 * HEAD_BYTES as u64);
-        if len + HEAD_BYTES as u64 > room {
+            .saturating_sub(2 * HEADER_BYTES as u64);
+        if len + HEADER_BYTES as u64 > capacity {
             return Ok(false);
         }
-        if state.position + len > room {
-            let last = state.other.last;
+        if state.position + len > capacity {
+            let last = state.other.last_frame;
             if last >= state.live_from {
                 return Ok(false);
             }
-            if last >= state.written_live_from && !self.append(shard, state, Draft::default())? {
+            if last >= state.written_live_from
+                && !self.append(shard, state, FrameBuilder::default())?
+            {
                 return Ok(false);
             }
             std::mem::swap(&mut state.active, &mut state.other);
-            state.position = HEAD_BYTES as u64;
+            state.position = HEADER_BYTES as u64;
         }
-        self.prepare(shard, state)
+        self.ensure_blocks(shard, state)
     }
 
     /// Creates both blocks before the first frame. Returns `false` if there is no space for them.
-    fn prepare(&self, shard: usize, state: &mut State) -> Result<bool, LogError> {
+    fn ensure_blocks(&self, shard: usize, state: &mut State) -> Result<bool, LogError> {
         if state.active.file.is_some() {
             return Ok(true);
         }
-        let made = self.has_room().and_then(|has_room| match has_room {
-            true => self.make_blocks(shard, state),
+        let created = self.has_free_space().and_then(|has_space| match has_space {
+            true => self.create_blocks(shard, state),
             false => Ok(false),
         });
-        if !matches!(made, Ok(true)) {
+        if !matches!(created, Ok(true)) {
             for block in [&mut state.active, &mut state.other] {
                 block.file = None;
                 // Best effort: an empty journal is harmless.
                 let _ = self.disk.remove_file(&block_path(shard, block.number));
             }
         }
-        let made = made.map_err(LogError::io("create", Path::new(JOURNAL_DIR)));
-        state.failed |= made.is_err();
-        made
+        let created = created.map_err(LogError::io("create", Path::new(JOURNAL_DIR)));
+        state.failed |= created.is_err();
+        created
     }
 
     /// Returns whether the disk has ample free space. This avoids repeated failing attempts to
     /// create the blocks.
-    fn has_room(&self) -> io::Result<bool> {
-        let asked = 2 * self.limits.block_bytes;
-        Ok(self.disk.space()?.free_bytes >= FREE_SHARE * asked)
+    fn has_free_space(&self) -> io::Result<bool> {
+        let needed_bytes = 2 * self.limits.block_bytes;
+        Ok(self.disk.space()?.free_bytes >= FREE_SPACE_FACTOR * needed_bytes)
     }
 
     /// Returns `false` if the disk is full.
-    fn make_blocks(&self, shard: usize, state: &mut State) -> io::Result<bool> {
+    fn create_blocks(&self, shard: usize, state: &mut State) -> io::Result<bool> {
         let dir = Path::new(JOURNAL_DIR);
         let mut written = self.disk.create_dir_all(dir);
         for block in [&mut state.active, &mut state.other] {
@@ -343,17 +356,22 @@ impl Journal {
     fn write_block(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>> {
         let file = self.disk.open(path, true)?;
         file.allocate(self.limits.block_bytes)?;
-        let head = BlockHead { salt: self.salt }.encode();
+        let header = BlockHeader { salt: self.salt }.encode();
         // Write two copies far apart: no frame can be recognized without the header.
-        file.write_at(&[&head], 0)?;
-        file.write_at(&[&head], self.limits.block_bytes - HEAD_BYTES as u64)?;
+        file.write_at(&[&header], 0)?;
+        file.write_at(&[&header], self.limits.block_bytes - HEADER_BYTES as u64)?;
         Ok(file)
     }
 
     /// Writes and syncs a frame, for which the active block must have space. Returns `false` if the
     /// disk is full.
-    fn append(&self, shard: usize, state: &mut State, draft: Draft) -> Result<bool, LogError> {
-        let frame = draft.finish(self.salt, state.next, state.live_from);
+    fn append(
+        &self,
+        shard: usize,
+        state: &mut State,
+        builder: FrameBuilder,
+    ) -> Result<bool, LogError> {
+        let frame = builder.finish(self.salt, state.next_frame, state.live_from);
         let path = block_path(shard, state.active.number);
         let file = state.active.file.as_ref().map(Arc::clone);
         let file = file.expect("a block is created before it is written to");
@@ -369,27 +387,27 @@ impl Journal {
             state.failed = true;
             return Err(LogError::io("sync", &path)(error));
         }
-        state.active.last = state.next;
+        state.active.last_frame = state.next_frame;
         state.position += frame.len() as u64;
-        state.next += 1;
+        state.next_frame += 1;
         state.written_live_from = state.live_from;
         Ok(true)
     }
 
     fn wait_for_checkpoint(&self, shard: usize) -> MutexGuard<'_, State> {
         let state = self.lock(shard);
-        let ended = &self.lane(shard).checkpoint_ended;
+        let ended = &self.shard_journal(shard).checkpoint_ended;
         let state = ended.wait_while(state, |state| state.checkpoint_is_running);
         state.unwrap_or_else(PoisonError::into_inner)
     }
 
     fn lock(&self, shard: usize) -> MutexGuard<'_, State> {
-        let state = self.lane(shard).state.lock();
+        let state = self.shard_journal(shard).state.lock();
         state.unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn lane(&self, shard: usize) -> &Lane {
-        self.lanes.get(shard).expect("shards are numbered from 0")
+    fn shard_journal(&self, shard: usize) -> &ShardJournal {
+        self.shards.get(shard).expect("shards are numbered from 0")
     }
 }
 
@@ -398,7 +416,7 @@ impl Block {
         Block {
             number,
             file: None,
-            last: 0,
+            last_frame: 0,
         }
     }
 }
@@ -412,7 +430,7 @@ impl State {
     }
 
     /// Marks the journal as failed on an error: a failed sync is never retried.
-    fn settle(&mut self, result: Result<(), LogError>) -> Result<(), LogError> {
+    fn fail_on_error(&mut self, result: Result<(), LogError>) -> Result<(), LogError> {
         self.failed |= result.is_err();
         result
     }
@@ -423,7 +441,7 @@ impl State {
 pub struct Checkpoint {
     journal: Arc<Journal>,
     shard: usize,
-    upto: u64,
+    end_frame: u64,
     files: Vec<((PartitionKey, Offset), Arc<dyn DiskFile>)>,
     has_succeeded: bool,
 }
@@ -454,12 +472,15 @@ impl Drop for Checkpoint {
     fn drop(&mut self) {
         let mut state = self.journal.lock(self.shard);
         match self.has_succeeded {
-            true => state.live_from = state.live_from.max(self.upto),
+            true => state.live_from = state.live_from.max(self.end_frame),
             false => state.failed = true,
         }
         state.checkpoint_is_running = false;
         drop(state);
-        self.journal.lane(self.shard).checkpoint_ended.notify_all();
+        self.journal
+            .shard_journal(self.shard)
+            .checkpoint_ended
+            .notify_all();
     }
 }
 
@@ -468,6 +489,6 @@ fn sync_files<'a>(
 ) -> Result<(), LogError> {
     files.into_iter().try_for_each(|(&(key, base), file)| {
         let synced = file.sync();
-        synced.map_err(|source| LogError::io("sync", &files::at_offset(key, base, LOG))(source))
+        synced.map_err(|source| LogError::io("sync", &files::offset_path(key, base, LOG))(source))
     })
 }

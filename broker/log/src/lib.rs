@@ -7,7 +7,6 @@
 //! [`Disk`].
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
-mod anew;
 mod append_times;
 mod checksum;
 mod close;
@@ -31,6 +30,7 @@ mod marks;
 pub mod planted;
 mod producers;
 mod recovery;
+mod reset;
 mod retention;
 mod roll;
 mod scan;
@@ -43,7 +43,7 @@ mod trash;
 mod truncate;
 mod view;
 
-pub use append_times::Appended;
+pub use append_times::AppendedBatch;
 pub use checksum::{crc32c, crc32c_append};
 pub use config::{LogConfig, Now, PartitionKey};
 pub use disk::{Disk, DiskFile, DiskSpace, OsDisk};
@@ -60,8 +60,8 @@ pub use local::LocalRetention;
 pub use log::Log;
 pub use marks::{CommitMark, MarkState, MarkStore};
 pub use producers::{ActiveProducer, ProducerCheck, highest_producer_id, producers_after};
-pub use recovery::{Cut, RecoveryReport};
+pub use recovery::{RecoveryReport, TailTruncation};
 pub use sealed::{SealedSegment, SegmentContext};
 pub use seed::LogSeed;
-pub use trash::{TopicFate, Trash, TrashStep, quarantined};
+pub use trash::{TopicDisposition, Trash, TrashStep, quarantined};
 pub use view::{LogView, ReadSlice};

@@ -28,7 +28,7 @@ pub const PRODUCERS_MAX: usize = 200_000;
 
 /// Number of most recent producers per partition that never expire. Also the limit of older
 /// releases.
-pub const PRODUCERS_KEPT: usize = 1_000;
+pub const PRODUCERS_RETAINED_MIN: usize = 1_000;
 
 /// Maximum batches remembered per partition, besides each producer's newest. Each takes 28 bytes in
 /// a snapshot, which thus stays below [`SMALL_FILE_BYTES_MAX`].
@@ -43,11 +43,11 @@ pub(crate) const PRODUCER_SNAPSHOTS_MAX: usize = 3;
 pub(crate) const RETENTION_ROLL_MS_MIN: u64 = 60 * 1000;
 
 /// Minimum time between two append time markers.
-pub(crate) const APPEND_MARK_MS_MIN: i64 = 60 * 1000;
+pub(crate) const APPEND_MARKER_MS_MIN: i64 = 60 * 1000;
 
 /// Maximum append time markers per partition (32 KiB). At the limit, every second one is dropped,
 /// which can delay retention but never makes it early.
-pub(crate) const APPEND_MARKS_MAX: usize = 2048;
+pub(crate) const APPEND_MARKERS_MAX: usize = 2048;
 
 /// Maximum size of a small file (epochs, producers, marks, state) that is read into memory. A
 /// larger file is treated as damaged.
@@ -58,7 +58,7 @@ pub(crate) const SCAN_CHUNK_BYTES: usize = 1024 * 1024;
 
 /// Maximum size of a non-blocking read from the page cache. Verifying and copying it takes about 50
 /// µs.
-pub const READ_NOW_BYTES_MAX: usize = 256 * 1024;
+pub const READ_NOWAIT_BYTES_MAX: usize = 256 * 1024;
 
 /// Maximum unsynced bytes of a partition that are journaled. Above this, syncing the segment
 /// directly is just as fast.

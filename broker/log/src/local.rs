@@ -33,22 +33,29 @@ impl Log {
     /// Returns the offset at which replication of this log starts: the base of the segment that
     /// holds the local start, because batches are copied whole.
     pub fn copy_start(&self) -> Offset {
-        self.kept_from()
+        self.first_retained_base()
     }
 
     /// Returns the log start that survives a crash. Records below it never reappear.
     pub fn durable_log_start(&self) -> Offset {
-        self.shared.durable().log
+        self.shared.durable_starts().log
     }
 
     /// Returns the local start that local retention would set now: the end of a segment, at most
     /// `tiered_end` and at most the active segment's base. Returns `None` if there is nothing to
     /// delete. Pure.
-    pub fn local_plan(&self, now: Now, tiered_end: Offset, keep: LocalRetention) -> Option<Offset> {
-        self.front_to_go(tiered_end, |segment, left_bytes| {
-            keep.ms == Some(0)
-                || keep.bytes.is_some_and(|kept| left_bytes >= kept)
-                || self.is_older(segment, keep.ms, now)
+    pub fn plan_local_retention(
+        &self,
+        now: Now,
+        tiered_end: Offset,
+        retention: LocalRetention,
+    ) -> Option<Offset> {
+        self.deletable_prefix_end(tiered_end, |segment, remaining_bytes| {
+            retention.ms == Some(0)
+                || retention
+                    .bytes
+                    .is_some_and(|retention_bytes| remaining_bytes >= retention_bytes)
+                || self.is_older_than(segment, retention.ms, now)
         })
     }
 
@@ -59,7 +66,7 @@ impl Log {
         self.check_usable()?;
         let to = to.min(self.active().base_offset());
         if to > self.local_start {
-            self.forget_state();
+            self.invalidate_state_file();
             self.local_start = to;
             // Dropping a damaged copy loses nothing: the tier has an intact one.
             self.shared.clip_damage(to, self.end);
@@ -73,16 +80,16 @@ impl Log {
     /// Durable once the returned job has run. Fails with `OutOfRange` below the durable log start.
     pub fn restore_start(&mut self, to: Offset) -> Result<StartJob, LogError> {
         self.check_usable()?;
-        let durable_start = self.shared.durable().log;
+        let durable_start = self.shared.durable_starts().log;
         if to < durable_start {
             return Err(LogError::OutOfRange {
-                asked: to,
+                requested: to,
                 start: durable_start,
                 end: self.end,
             });
         }
         if to < self.log_start {
-            self.forget_state();
+            self.invalidate_state_file();
             self.log_start = to;
         }
         Ok(self.start_job())

@@ -1,12 +1,12 @@
 //! A partition's log: appended to at the end, synced in the background, read through views.
 
-use crate::append_times::{AppendTimes, Appended, MarkWrite};
+use crate::append_times::{AppendTimes, AppendedBatch, MarkerWrite};
 use crate::config::{LogConfig, Now, PartitionKey};
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
 use crate::error::is_full;
 use crate::files::{self, APPEND_TIMES, STATE};
-use crate::jobs::{EpochJob, Run, SyncJob};
+use crate::jobs::{EpochJob, SyncJob, UnsyncedRange};
 use crate::limits::BATCH_BYTES_MAX;
 use crate::producers::{ActiveProducer, ProducerCheck, Producers};
 use crate::segment::Segment;
@@ -46,7 +46,7 @@ pub struct Log {
     /// Incremented on every change of `epochs`.
     pub(crate) epochs_version: u64,
     /// The epoch under which appends are allowed.
-    pub(crate) begun: Option<LeaderEpoch>,
+    pub(crate) writable_epoch: Option<LeaderEpoch>,
     pub(crate) producers: Producers,
     pub(crate) append_times: AppendTimes,
     /// Segments with bytes at or above `synced_end`. Their files stay open because closing a handle
@@ -57,22 +57,22 @@ pub struct Log {
     /// Base offset of the segment that holds `synced_end`, and the byte position in it.
     pub(crate) synced_at: (Offset, u64),
     /// Sync jobs in flight: handed out, but not yet reported as complete.
-    pub(crate) sync_jobs: VecDeque<TakenSync>,
+    pub(crate) sync_jobs: VecDeque<PendingSync>,
     /// Monotonic time of the active segment's first append.
     pub(crate) active_since_ms: Option<u64>,
     /// Whether the `state` file is still accurate.
-    pub(crate) unchanged: bool,
+    pub(crate) state_file_is_current: bool,
     pub(crate) failed: bool,
 }
 
 /// A sync job in flight.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct TakenSync {
+pub(crate) struct PendingSync {
     pub(crate) end: Offset,
     /// Location of `end`, in the form of [`Log::synced_at`].
     pub(crate) at: (Offset, u64),
     /// Whether the log was truncated after the job was created.
-    pub(crate) is_cut: bool,
+    pub(crate) is_stale: bool,
 }
 
 impl Log {
@@ -138,7 +138,7 @@ impl Log {
 
     /// Returns whether `epoch` has started, so that batches may be appended under it.
     pub fn may_append(&self, epoch: LeaderEpoch) -> bool {
-        self.begun == Some(epoch)
+        self.writable_epoch == Some(epoch)
     }
 
     /// Returns the largest epoch at or below `epoch` and its end offset, for divergence checks
@@ -151,7 +151,7 @@ impl Log {
     /// the step and call `epoch_begun`. Nothing may be appended in between. Panics if `epoch` is
     /// below the last one.
     pub fn begin_epoch(&mut self, epoch: LeaderEpoch) -> EpochJob {
-        self.begun = None;
+        self.writable_epoch = None;
         let mut file = None;
         if self.epochs.last() != Some(epoch) {
             let epochs = Arc::make_mut(&mut self.epochs);
@@ -162,10 +162,10 @@ impl Log {
             // two logs diverge.
             let first = self.segments.first().expect("a log has a segment");
             let last = Offset::new(self.end.get().saturating_sub(1));
-            epochs.forget_below(first.base_offset().min(self.log_start).min(last));
+            epochs.remove_below(first.base_offset().min(self.log_start).min(last));
             self.epochs_version += 1;
             file = Some((self.epochs_version, self.epochs.encode()));
-            self.forget_state();
+            self.invalidate_state_file();
         }
         EpochJob {
             key: self.key,
@@ -173,7 +173,7 @@ impl Log {
             disk: Arc::clone(&self.env.disk),
             shared: Arc::clone(&self.shared),
             file,
-            dirs: self.unsynced_dirs_above(),
+            dirs: self.unsynced_parent_dirs(),
         }
     }
 
@@ -184,7 +184,7 @@ impl Log {
             Some(epoch),
             "another epoch has started in the meantime"
         );
-        self.begun = Some(epoch);
+        self.writable_epoch = Some(epoch);
     }
 
     /// Checks a batch against the producer state before it is appended. Pure.
@@ -213,10 +213,10 @@ impl Log {
         batch: &Batch,
         leader_epoch: LeaderEpoch,
         now: Now,
-    ) -> Result<Appended, LogError> {
+    ) -> Result<AppendedBatch, LogError> {
         self.check_usable()?;
         assert_eq!(
-            self.begun,
+            self.writable_epoch,
             Some(leader_epoch),
             "append under an epoch that has not started"
         );
@@ -231,8 +231,8 @@ impl Log {
                 max: BATCH_BYTES_MAX,
             });
         }
-        self.forget_state();
-        if self.must_roll_before(&header) || self.is_old(now) {
+        self.invalidate_state_file();
+        if self.must_roll_before(&header) || self.is_active_segment_expired(now) {
             self.roll()?;
         }
         let (segment, file) = self.writer()?;
@@ -244,14 +244,14 @@ impl Log {
         }
         let relative_offset = self.end.since(segment.base_offset());
         let max_timestamp_ms = batch.max_timestamp_ms();
-        segment.with_index(|index| index.note(relative_offset, position, max_timestamp_ms));
+        segment.with_index(|index| index.add_batch(relative_offset, position, max_timestamp_ms));
         segment.set_end(header.end_offset(), position + header.size_bytes as u64);
         self.end = header.end_offset();
         self.active_since_ms.get_or_insert(now.monotonic_ms);
-        let append_time_ms = self.note_append_time(header.base_offset, now);
+        let append_time_ms = self.record_append_time(header.base_offset, now);
         self.producers
             .apply(&header, self.config.producers_max, append_time_ms);
-        Ok(Appended {
+        Ok(AppendedBatch {
             base_offset: header.base_offset,
             last_offset: header.last_offset(),
             append_time_ms,
@@ -265,10 +265,10 @@ impl Log {
             return None;
         }
         let active = self.active();
-        self.sync_jobs.push_back(TakenSync {
+        self.sync_jobs.push_back(PendingSync {
             end: self.end,
             at: (active.base_offset(), active.size_bytes()),
-            is_cut: false,
+            is_stale: false,
         });
         let dirs = self.unsynced_dirs();
         let unsynced = self.unsynced.iter();
@@ -278,7 +278,7 @@ impl Log {
             end: self.end,
             disk: Arc::clone(&self.env.disk),
             files: files.collect(),
-            run: dirs.is_empty().then(|| self.unsynced_run()).flatten(),
+            range: dirs.is_empty().then(|| self.unsynced_range()).flatten(),
             dirs,
             shared: Arc::clone(&self.shared),
             generation: self.shared.generation.load(Ordering::Acquire),
@@ -286,7 +286,7 @@ impl Log {
     }
 
     /// Returns the unsynced byte range, if all of it is in the active segment.
-    fn unsynced_run(&self) -> Option<Run> {
+    fn unsynced_range(&self) -> Option<UnsyncedRange> {
         let [(segment, file)] = self.unsynced.as_slice() else {
             return None;
         };
@@ -297,7 +297,7 @@ impl Log {
             (false, true) => 0,
             (false, false) => return None,
         };
-        Arc::ptr_eq(segment, self.active()).then(|| Run {
+        Arc::ptr_eq(segment, self.active()).then(|| UnsyncedRange {
             file: Arc::clone(file),
             base,
             start: self.synced_end,
@@ -309,10 +309,10 @@ impl Log {
     /// Reports that the job for `end` has run. Jobs must be reported in creation order. A job whose
     /// bytes were truncated in the meantime is ignored.
     pub fn synced(&mut self, end: Offset) {
-        let reported = self.sync_jobs.iter().position(|taken| taken.end == end);
+        let reported = self.sync_jobs.iter().position(|job| job.end == end);
         let reported = reported.expect("each sync job is reported exactly once");
-        let at = self.sync_jobs.get(reported).map(|taken| taken.at);
-        if self.sync_jobs.drain(..=reported).any(|taken| taken.is_cut) {
+        let at = self.sync_jobs.get(reported).map(|job| job.at);
+        if self.sync_jobs.drain(..=reported).any(|job| job.is_stale) {
             return;
         }
         assert!(
@@ -344,9 +344,9 @@ impl Log {
 
     /// Removes the `state` file before the first change makes it stale. The removal need not be
     /// durable: the file is ignored after an unclean shutdown.
-    pub(crate) fn forget_state(&mut self) {
-        if std::mem::take(&mut self.unchanged) {
-            let removed = files::remove(&*self.env.disk, &files::named(self.key, STATE));
+    pub(crate) fn invalidate_state_file(&mut self) {
+        if std::mem::take(&mut self.state_file_is_current) {
+            let removed = files::remove(&*self.env.disk, &files::named_path(self.key, STATE));
             if let Err(error) = removed {
                 tracing::warn!(%error, "cannot remove the state file");
             }
@@ -362,7 +362,7 @@ impl Log {
 
     /// Returns the unsynced ancestors of the partition's directory. A job that replaces a file
     /// syncs the directory itself anyway.
-    pub(crate) fn unsynced_dirs_above(&self) -> Vec<PathBuf> {
+    pub(crate) fn unsynced_parent_dirs(&self) -> Vec<PathBuf> {
         self.unsynced_dirs().into_iter().skip(1).collect()
     }
 
@@ -390,31 +390,31 @@ impl Log {
         file: &dyn DiskFile,
         source: io::Error,
     ) -> LogError {
-        let cut = file.truncate(segment.size_bytes());
-        if !is_full(&source) || cut.is_err() {
+        let truncated = file.truncate(segment.size_bytes());
+        if !is_full(&source) || truncated.is_err() {
             self.failed = true;
         }
         LogError::io("write", &segment.log_path())(source)
     }
 
-    fn note_append_time(&mut self, offset: Offset, now: Now) -> i64 {
-        let (append_time_ms, write) = self.append_times.note(offset, now.wall_ms);
+    fn record_append_time(&mut self, offset: Offset, now: Now) -> i64 {
+        let (append_time_ms, write) = self.append_times.record_append(offset, now.wall_ms);
         if let Some(write) = write {
-            self.write_append_mark(write);
+            self.write_append_marker(write);
         }
         append_time_ms
     }
 
     /// Best effort: a lost marker only delays retention.
-    pub(crate) fn write_append_mark(&self, write: MarkWrite) {
-        let path = files::named(self.key, APPEND_TIMES);
+    pub(crate) fn write_append_marker(&self, write: MarkerWrite) {
+        let path = files::named_path(self.key, APPEND_TIMES);
         let disk = &*self.env.disk;
         let written = match write {
-            MarkWrite::At(position, bytes) => disk
+            MarkerWrite::At(position, bytes) => disk
                 .open(&path, true)
                 .and_then(|file| file.write_at(&[&bytes], position))
                 .map_err(LogError::io("write", &path)),
-            MarkWrite::Replace(bytes) => files::replace(disk, &path, &bytes, false),
+            MarkerWrite::Replace(bytes) => files::replace(disk, &path, &bytes, false),
         };
         if let Err(error) = written {
             tracing::warn!(%error, "cannot write an append time marker; retention may be delayed");

@@ -70,27 +70,27 @@ pub struct MarkStore {
     /// Generation of the last mark written.
     generation: AtomicU64,
     /// Damage found at open, kept until `settle`.
-    unreadable: Mutex<Unreadable>,
+    unreadable: Mutex<MarkDamage>,
     failed: AtomicBool,
 }
 
 /// Damage in the mark files, such as slot pairs that were written but have no readable slot.
 #[derive(Default)]
-struct Unreadable {
+struct MarkDamage {
     /// Unreadable (shard, pair) in the files in use.
     pairs: Vec<(usize, u64)>,
     /// Shards whose file was truncated: its length is not a valid one.
-    cut: Vec<usize>,
+    truncated_shards: Vec<usize>,
     /// Files of shards that no longer exist, kept only because they are damaged.
     retired_files: Vec<PathBuf>,
     /// Topics exist, but the marks directory was missing.
     is_missing: bool,
 }
 
-impl Unreadable {
+impl MarkDamage {
     fn is_empty(&self) -> bool {
         self.pairs.is_empty()
-            && self.cut.is_empty()
+            && self.truncated_shards.is_empty()
             && self.retired_files.is_empty()
             && !self.is_missing
     }
@@ -126,9 +126,9 @@ impl MarkStore {
         self.check_usable()?;
         let mut files = self.lock(shard);
         let mut result = Ok(());
-        let put_off = files.put_off.clone().into_iter().map(|end| (end, false));
-        let given = ends.iter().map(|end| (*end, true));
-        for ((key, synced_end), is_given) in put_off.chain(given) {
+        let deferred = files.deferred.clone().into_iter().map(|end| (end, false));
+        let new_ends = ends.iter().map(|end| (*end, true));
+        for ((key, synced_end), is_new) in deferred.chain(new_ends) {
             assert_eq!(
                 self.shard_of(key),
                 shard,
@@ -140,11 +140,11 @@ impl MarkStore {
             let committed = files.committed(key);
             if let Err(error) = self.write_one(&mut files, key, synced_end, committed) {
                 if !is_full(&error) {
-                    return Err(failed("write", shard)(error));
+                    return Err(shard_error("write", shard)(error));
                 }
-                files.put_off.insert(key, synced_end);
-                if is_given {
-                    result = Err(failed("write", shard)(error));
+                files.deferred.insert(key, synced_end);
+                if is_new {
+                    result = Err(shard_error("write", shard)(error));
                 }
             }
         }
@@ -168,9 +168,9 @@ impl MarkStore {
         if files.committed(key) == committed {
             return Ok(());
         }
-        let synced_end = files.put_off.get(&key).copied().or(files.get(key));
+        let synced_end = files.deferred.get(&key).copied().or(files.get(key));
         self.write_one(&mut files, key, synced_end.unwrap_or_default(), committed)
-            .map_err(failed("write", shard))
+            .map_err(shard_error("write", shard))
     }
 
     /// Makes the marks written so far durable. Blocking.
@@ -196,7 +196,7 @@ impl MarkStore {
         for _side in 0..2 {
             self.check_usable()?;
             self.write_one(&mut self.lock(shard), key, end, committed)
-                .map_err(failed("write", shard))?;
+                .map_err(shard_error("write", shard))?;
             self.sync(shard)?;
         }
         Ok(())
@@ -207,7 +207,9 @@ impl MarkStore {
     pub fn remove(&self, key: PartitionKey) -> Result<(), LogError> {
         self.check_usable()?;
         let shard = self.shard_of(key);
-        self.lock(shard).remove(key).map_err(failed("write", shard))
+        self.lock(shard)
+            .remove(key)
+            .map_err(shard_error("write", shard))
     }
 
     /// Durably removes the marks of all partitions of a topic. Blocking.
@@ -228,7 +230,7 @@ impl MarkStore {
         };
         if let Err(error) = file.sync() {
             self.failed.store(true, Ordering::Release);
-            return Err(failed("sync", shard)(error));
+            return Err(shard_error("sync", shard)(error));
         }
         self.lock(shard).synced(writes);
         Ok(())
@@ -263,7 +265,7 @@ impl MarkStore {
         shard.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn lock_unreadable(&self) -> MutexGuard<'_, Unreadable> {
+    fn lock_unreadable(&self) -> MutexGuard<'_, MarkDamage> {
         self.unreadable
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -276,7 +278,7 @@ fn shard_of(key: PartitionKey, shards: usize) -> usize {
     hash as usize % shards
 }
 
-fn failed(action: &'static str, shard: usize) -> impl FnOnce(io::Error) -> LogError {
+fn shard_error(action: &'static str, shard: usize) -> impl FnOnce(io::Error) -> LogError {
     move |source| LogError::Io {
         action,
         path: shard_path(shard),

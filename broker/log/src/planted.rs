@@ -53,7 +53,7 @@ pub enum Bug {
     /// Uploads are added to a manifest in any order.
     ManifestGap,
     /// After a rejection, uploads continue with the segments after a gap.
-    RefusedLeavesGap,
+    RejectedLeavesGap,
     /// Retention counts data twice if it is both local and in the tier.
     RetainCountsTwice,
     /// Retention counts a partly deleted page in full.
@@ -87,7 +87,7 @@ pub enum Bug {
     /// Quorum votes are not persisted.
     VoteUnwritten,
     /// Group responses do not wait for their records to be committed.
-    GroupAnswerUncommitted,
+    GroupResponseUncommitted,
     /// Requests on a member's superseded connections are accepted.
     GroupAnyConnection,
     /// A member is assigned a partition that another member has not released.

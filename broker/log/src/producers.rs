@@ -1,10 +1,10 @@
 //! Producer state, which distinguishes a retry from a new batch. Derived only from batches.
 
-use crate::append_times::Appended;
-use crate::files::Fields;
+use crate::append_times::AppendedBatch;
+use crate::files::FieldReader;
 use crate::frame::{frame, unframe};
 use crate::limits::{
-    PRODUCER_BATCHES_MAX, PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN, PRODUCERS_KEPT,
+    PRODUCER_BATCHES_MAX, PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN, PRODUCERS_RETAINED_MIN,
 };
 use headwater_record::{BatchHeader, Offset, ProducerIdentity};
 use std::collections::{BTreeSet, HashMap, VecDeque};
@@ -22,13 +22,13 @@ pub enum ProducerCheck {
     Fresh,
     /// The sequence range and CRC match one of the last 16 batches. Holds the result of the
     /// original append.
-    Duplicate(Appended),
+    Duplicate(AppendedBatch),
     /// The sequence matches a stored batch, but the contents differ.
     SequenceReused {
         /// First sequence of the batch.
         base_sequence: i32,
         /// The stored batch with this sequence, if it has the same record count.
-        stored: Option<Appended>,
+        stored: Option<AppendedBatch>,
     },
     /// Neither the next sequence nor one of the last 16 batches.
     OutOfOrder {
@@ -44,7 +44,7 @@ pub enum ProducerCheck {
         /// here.
         may_have_expired: bool,
         /// Whether it could be added without evicting a recently active producer.
-        has_room: bool,
+        has_capacity: bool,
     },
     /// The producer is new, the limit is reached, and no known producer has been idle long enough
     /// to evict.
@@ -105,7 +105,7 @@ pub(crate) struct Producers {
     trimmed_below: Offset,
     /// A log end offset and the monotonic time when it was sampled. Producers whose newest batch is
     /// below it have been idle since then.
-    idle_mark: Option<(Offset, u64)>,
+    idle_sample: Option<(Offset, u64)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -131,8 +131,8 @@ impl ProducedBatch {
         (next % (i64::from(i32::MAX) + 1)) as i32
     }
 
-    fn appended(&self) -> Appended {
-        Appended {
+    fn appended(&self) -> AppendedBatch {
+        AppendedBatch {
             base_offset: self.base_offset,
             last_offset: self.base_offset.plus(u64::from(self.last_offset_delta)),
             append_time_ms: self.append_time_ms,
@@ -217,14 +217,17 @@ impl Producers {
                 _ => ProducerCheck::OutOfOrder { expected: 0, got },
             };
         }
-        let known = producer.batches.iter().rev();
-        if let Some(same) = known.into_iter().find(|known| known.base_sequence == got) {
-            let has_as_many = same.last_offset_delta == header.last_offset_delta;
-            return match has_as_many && same.crc == header.crc {
-                true => ProducerCheck::Duplicate(same.appended()),
+        let recent = producer.batches.iter().rev();
+        if let Some(stored_batch) = recent
+            .into_iter()
+            .find(|recent| recent.base_sequence == got)
+        {
+            let is_same_count = stored_batch.last_offset_delta == header.last_offset_delta;
+            return match is_same_count && stored_batch.crc == header.crc {
+                true => ProducerCheck::Duplicate(stored_batch.appended()),
                 false => ProducerCheck::SequenceReused {
                     base_sequence: got,
-                    stored: has_as_many.then(|| same.appended()),
+                    stored: is_same_count.then(|| stored_batch.appended()),
                 },
             };
         }
@@ -245,13 +248,13 @@ impl Producers {
         };
         let oldest = self.by_recency.first();
         let oldest = oldest.and_then(|(_, id)| self.by_id.get(id));
-        let has_room = self.by_id.len() < producers_max || oldest.is_some_and(expires);
+        let has_capacity = self.by_id.len() < producers_max || oldest.is_some_and(expires);
         match identity.base_sequence {
-            0 if has_room => ProducerCheck::Fresh,
+            0 if has_capacity => ProducerCheck::Fresh,
             0 => ProducerCheck::TooManyProducers { max: producers_max },
             _ => ProducerCheck::Unknown {
                 may_have_expired: Some(identity.id) <= self.expired_id_max,
-                has_room,
+                has_capacity,
             },
         }
     }
@@ -315,9 +318,9 @@ impl Producers {
         }
     }
 
-    /// Evicts the least recent producers whose newest batch is below `below`, until `kept` remain.
-    pub(crate) fn evict(&mut self, kept: usize, below: Offset) {
-        while self.by_id.len() > kept
+    /// Evicts the least recent producers whose newest batch is below `below`, until `count_max` remain.
+    pub(crate) fn evict(&mut self, count_max: usize, below: Offset) {
+        while self.by_id.len() > count_max
             && let Some(&(offset, id)) = self.by_recency.first()
             && offset < below
         {
@@ -329,18 +332,18 @@ impl Producers {
         }
     }
 
-    /// Evicts the producers beyond [`PRODUCERS_KEPT`] that this process has observed idle for
+    /// Evicts the producers beyond [`PRODUCERS_RETAINED_MIN`] that this process has observed idle for
     /// [`PRODUCER_IDLE_MS_MIN`]. Stored append times are not used, because a crash can lose them.
     pub(crate) fn expire(&mut self, log_end: Offset, monotonic_ms: u64) {
-        if self.by_id.len() <= PRODUCERS_KEPT {
-            self.idle_mark = None;
+        if self.by_id.len() <= PRODUCERS_RETAINED_MIN {
+            self.idle_sample = None;
             return;
         }
-        let (below, since_ms) = *self.idle_mark.get_or_insert((log_end, monotonic_ms));
+        let (below, since_ms) = *self.idle_sample.get_or_insert((log_end, monotonic_ms));
         if monotonic_ms.saturating_sub(since_ms) >= PRODUCER_IDLE_MS_MIN.unsigned_abs() {
-            self.evict(PRODUCERS_KEPT, below);
+            self.evict(PRODUCERS_RETAINED_MIN, below);
             self.by_id.shrink_to_fit();
-            self.idle_mark = Some((log_end, monotonic_ms));
+            self.idle_sample = Some((log_end, monotonic_ms));
         }
     }
 
@@ -369,7 +372,7 @@ impl Producers {
 
     /// Returns `None` unless the bytes are an output of [`Producers::encode`].
     pub(crate) fn decode(bytes: &[u8]) -> Option<Producers> {
-        let mut fields = Fields(unframe(MAGIC, bytes).ok()?);
+        let mut fields = FieldReader(unframe(MAGIC, bytes).ok()?);
         let (mut by_id, mut expired_id_max) = (HashMap::new(), None);
         while !fields.is_empty() {
             let id = fields.i64()?;

@@ -2,7 +2,7 @@
 //! may have affected.
 
 mod finish;
-mod opening;
+mod opener;
 pub(crate) mod replay;
 mod report;
 mod tail;
@@ -10,10 +10,10 @@ mod tail;
 use crate::LogError;
 use crate::config::{LogConfig, Now, PartitionKey};
 use crate::env::LogEnv;
-use crate::files::{self, Names};
+use crate::files::{self, PartitionFiles};
 use crate::log::Log;
-use opening::Opening;
-pub use report::{Cut, RecoveryReport};
+use opener::LogOpener;
+pub use report::{RecoveryReport, TailTruncation};
 use std::io;
 use std::sync::Arc;
 
@@ -34,26 +34,26 @@ impl Log {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let created = env.disk.create_dir_all(&dir);
                 created.map_err(LogError::io("create", &dir))?;
-                Names::default()
+                PartitionFiles::default()
             }
-            listed => Names::of(listed.map_err(LogError::io("list", &dir))?),
+            listed => PartitionFiles::from_listing(listed.map_err(LogError::io("list", &dir))?),
         };
-        let opening = Opening {
+        let opener = LogOpener {
             mark: env.marks.get(key),
             env,
             key,
             config,
             now,
-            names,
+            files: names,
         };
-        if clean && let Some(log) = opening.closed()? {
+        if clean && let Some(log) = opener.open_clean()? {
             let report = RecoveryReport {
                 damaged: log.damaged(),
                 ..RecoveryReport::default()
             };
             return Ok((log, report));
         }
-        let (log, report) = tail::recover(opening)?;
+        let (log, report) = tail::recover(opener)?;
         log.clamp_commit_mark()?;
         Ok((log, report))
     }

@@ -13,28 +13,29 @@ impl Log {
     /// most `committed` and at most the active segment's base. Returns `None` if there is nothing
     /// to delete. Considers only local segments, so it is not used for a partly tiered partition.
     pub fn retention_plan(&self, now: Now, committed: Offset) -> Option<Offset> {
-        self.front_to_go(committed, |segment, left_bytes| {
-            let kept_bytes = self.config.retention_bytes;
-            kept_bytes.is_some_and(|kept| left_bytes >= kept) || self.is_expired(segment, now)
+        self.deletable_prefix_end(committed, |segment, remaining_bytes| {
+            let retention_bytes = self.config.retention_bytes;
+            retention_bytes.is_some_and(|limit| remaining_bytes >= limit)
+                || self.is_expired(segment, now)
         })
     }
 
     /// Returns the end offset of the longest deletable prefix of local sealed segments, up to
     /// `limit`. The predicate receives each segment and the bytes that would remain without it.
-    pub(crate) fn front_to_go(
+    pub(crate) fn deletable_prefix_end(
         &self,
         limit: Offset,
-        may_go: impl Fn(&Segment, u64) -> bool,
+        is_deletable: impl Fn(&Segment, u64) -> bool,
     ) -> Option<Offset> {
         let local = self
             .segments
             .iter()
             .filter(|segment| self.is_local(segment));
-        let mut left_bytes: u64 = local.map(|segment| segment.size_bytes()).sum();
+        let mut remaining_bytes: u64 = local.map(|segment| segment.size_bytes()).sum();
         let mut plan = None;
         for segment in self.sealed_segments(limit) {
-            left_bytes -= segment.size_bytes();
-            if !may_go(segment, left_bytes) {
+            remaining_bytes -= segment.size_bytes();
+            if !is_deletable(segment, remaining_bytes) {
                 break;
             }
             plan = Some(segment.end_offset());
@@ -59,13 +60,13 @@ impl Log {
 
     /// Returns whether all records of the segment are older than the retention time.
     pub(crate) fn is_expired(&self, segment: &Segment, now: Now) -> bool {
-        self.is_older(segment, self.config.retention_ms, now)
+        self.is_older_than(segment, self.config.retention_ms, now)
     }
 
-    /// Returns whether all records of the segment were appended at least `kept_ms` ago.
-    pub(crate) fn is_older(&self, segment: &Segment, kept_ms: Option<u64>, now: Now) -> bool {
+    /// Returns whether all records of the segment were appended at least `age_ms` ago.
+    pub(crate) fn is_older_than(&self, segment: &Segment, age_ms: Option<u64>, now: Now) -> bool {
         let latest_ms = self.append_times.latest_below(segment.end_offset());
-        now.is_past(latest_ms, kept_ms)
+        now.is_expired(latest_ms, age_ms)
     }
 
     /// Advances the log start (never back, never past `end`), and the local start too if it is
@@ -75,13 +76,13 @@ impl Log {
         self.check_usable()?;
         if to > self.end {
             return Err(LogError::OutOfRange {
-                asked: to,
+                requested: to,
                 start: self.log_start,
                 end: self.end,
             });
         }
         if to > self.log_start {
-            self.forget_state();
+            self.invalidate_state_file();
             self.log_start = to;
             self.local_start = self.local_start.max(to);
             self.shared.clip_damage(self.local_start, self.end);
@@ -96,16 +97,16 @@ impl Log {
             key: self.key,
             log_start: self.log_start,
             local_start: self.local_start,
-            kept_from: self.kept_from(),
+            first_retained_base: self.first_retained_base(),
             disk: Arc::clone(&self.env.disk),
             shared: Arc::clone(&self.shared),
-            dirs: self.unsynced_dirs_above(),
+            dirs: self.unsynced_parent_dirs(),
         }
     }
 
     /// Returns the base offset of the first segment that remains once all segments below the local
     /// start are reclaimed.
-    pub(crate) fn kept_from(&self) -> Offset {
+    pub(crate) fn first_retained_base(&self) -> Offset {
         let mut segments = self.segments.iter();
         let kept = segments.find(|segment| self.local_start < segment.end_offset());
         kept.unwrap_or_else(|| self.active()).base_offset()
@@ -124,8 +125,8 @@ impl Log {
     }
 
     /// Returns whether the oldest segment is entirely below the durable local start.
-    pub fn waits_for_reclaim(&self) -> bool {
-        let durable_start = self.shared.durable().local.min(self.local_start);
+    pub fn has_reclaimable_segment(&self) -> bool {
+        let durable_start = self.shared.durable_starts().local.min(self.local_start);
         let first = self.segments.first();
         self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= durable_start)
     }
@@ -134,15 +135,15 @@ impl Log {
     /// more remain. Run this outside the step.
     pub fn reclaim(&mut self, segments_max: usize) -> Result<bool, LogError> {
         for _ in 0..segments_max {
-            if !self.waits_for_reclaim() {
+            if !self.has_reclaimable_segment() {
                 break;
             }
-            self.forget_state();
+            self.invalidate_state_file();
             let segment = Arc::make_mut(&mut self.segments).remove(0);
             self.unsynced
                 .retain(|(unsynced, _)| !Arc::ptr_eq(unsynced, &segment));
             segment.remove_files(&self.env)?;
         }
-        Ok(self.waits_for_reclaim())
+        Ok(self.has_reclaimable_segment())
     }
 }

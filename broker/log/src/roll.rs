@@ -22,10 +22,11 @@ impl Log {
         if segment.size_bytes() == 0 {
             return Ok(false);
         }
-        let dead = segment.end_offset() <= self.log_start;
-        let due = dead || self.is_old(now) || self.is_expired(segment, now);
+        let is_below_start = segment.end_offset() <= self.log_start;
+        let due =
+            is_below_start || self.is_active_segment_expired(now) || self.is_expired(segment, now);
         if due {
-            self.forget_state();
+            self.invalidate_state_file();
             self.roll()?;
         }
         Ok(due)
@@ -40,7 +41,7 @@ impl Log {
                 || header.end_offset().since(segment.base_offset()) > SEGMENT_OFFSETS_MAX)
     }
 
-    pub(crate) fn is_old(&self, now: Now) -> bool {
+    pub(crate) fn is_active_segment_expired(&self, now: Now) -> bool {
         self.active_since_ms.is_some_and(|since| {
             now.monotonic_ms.saturating_sub(since) >= self.config.segment_age_ms()
         }) && self.active().size_bytes() > 0
@@ -48,14 +49,14 @@ impl Log {
 
     /// Seals the active segment and starts a new one at the log end.
     pub(crate) fn roll(&mut self) -> Result<(), LogError> {
-        self.begin_segment()?;
-        self.write_producers();
+        self.start_segment()?;
+        self.write_producer_snapshot();
         Ok(())
     }
 
     /// Like `roll`, but without a producer snapshot.
-    pub(crate) fn begin_segment(&mut self) -> Result<(), LogError> {
-        let path = files::at_offset(self.key, self.end, LOG);
+    pub(crate) fn start_segment(&mut self) -> Result<(), LogError> {
+        let path = files::offset_path(self.key, self.end, LOG);
         let file = create_empty(&self.env, &path)?;
         self.env.files.put(&path, file);
         self.active().seal_index(&self.env);
@@ -70,13 +71,13 @@ impl Log {
     /// Writes a producer snapshot at the log end and removes the oldest ones. Keeps the snapshot at
     /// the first retained segment, the only source of earlier state. Snapshots are derived, so a
     /// failure only costs time later.
-    pub(crate) fn write_producers(&self) {
+    pub(crate) fn write_producer_snapshot(&self) {
         let disk = &*self.env.disk;
-        let path = files::at_offset(self.key, self.end, PRODUCERS);
-        let kept_from = self.kept_from();
-        let is_surplus = |at, newer| newer >= PRODUCER_SNAPSHOTS_MAX && at != kept_from;
+        let path = files::offset_path(self.key, self.end, PRODUCERS);
+        let first_retained_base = self.first_retained_base();
+        let is_surplus = |at, newer| newer >= PRODUCER_SNAPSHOTS_MAX && at != first_retained_base;
         let written = files::replace(disk, &path, &self.producers.encode(), false)
-            .and_then(|()| self.remove_producers(is_surplus));
+            .and_then(|()| self.remove_producer_snapshots(is_surplus));
         if let Err(error) = written {
             tracing::warn!(%error, "cannot write the producer snapshot; the state will be rebuilt from the log");
         }
@@ -84,9 +85,9 @@ impl Log {
 
     /// Removes the snapshots selected by the predicate, which receives each one's offset and the
     /// number of newer snapshots.
-    pub(crate) fn remove_producers(
+    pub(crate) fn remove_producer_snapshots(
         &self,
-        chosen: impl Fn(Offset, usize) -> bool,
+        should_remove: impl Fn(Offset, usize) -> bool,
     ) -> Result<(), LogError> {
         let dir = files::partition_dir(self.key);
         let names = self
@@ -99,8 +100,8 @@ impl Log {
             (extension == PRODUCERS).then_some(offset)
         });
         for (newer, offset) in offsets.enumerate() {
-            if chosen(offset, newer) {
-                let path = files::at_offset(self.key, offset, PRODUCERS);
+            if should_remove(offset, newer) {
+                let path = files::offset_path(self.key, offset, PRODUCERS);
                 files::remove(&*self.env.disk, &path)?;
             }
         }

@@ -18,12 +18,12 @@ use std::sync::Arc;
 
 /// Selects how a file is read.
 #[derive(Clone, Copy)]
-enum Source {
-    Disk,
+enum ReadMode {
+    Blocking,
     /// Reads only from the page cache.
-    Memory,
+    CacheOnly,
     /// Bypasses the page cache.
-    Medium,
+    Uncached,
 }
 
 /// Reads ranges of a file through a buffer of one large chunk.
@@ -32,7 +32,7 @@ pub(crate) struct ChunkReader {
     path: PathBuf,
     /// Nothing at or after this position is read.
     limit: u64,
-    source: Source,
+    mode: ReadMode,
     chunk_bytes: usize,
     chunk_position: u64,
     chunk: Bytes,
@@ -44,7 +44,7 @@ impl ChunkReader {
             file,
             path,
             limit,
-            source: Source::Disk,
+            mode: ReadMode::Blocking,
             chunk_bytes: SCAN_CHUNK_BYTES,
             chunk_position: 0,
             chunk: Bytes::new(),
@@ -52,14 +52,14 @@ impl ChunkReader {
     }
 
     /// Bypasses the page cache.
-    pub(crate) fn past_cache(mut self) -> ChunkReader {
-        self.source = Source::Medium;
+    pub(crate) fn uncached(mut self) -> ChunkReader {
+        self.mode = ReadMode::Uncached;
         self
     }
 
     /// Reads only from the page cache, and fails instead of waiting for the device.
-    pub(crate) fn memory_only(mut self) -> ChunkReader {
-        self.source = Source::Memory;
+    pub(crate) fn cache_only(mut self) -> ChunkReader {
+        self.mode = ReadMode::CacheOnly;
         self
     }
 
@@ -72,28 +72,32 @@ impl ChunkReader {
     /// Returns `len` bytes at `position`, or fewer at the limit or the end of the file.
     pub(crate) fn get(&mut self, position: u64, len: usize) -> Result<Bytes, LogError> {
         let len = (self.limit.saturating_sub(position)).min(len as u64) as usize;
-        if let Some(held) = self.held(position, len) {
-            return Ok(held);
+        if let Some(buffered) = self.buffered(position, len) {
+            return Ok(buffered);
         }
-        let left = self.limit.saturating_sub(position);
-        let wanted = (len.max(self.chunk_bytes) as u64).min(left) as usize;
-        let into_zeros = |read: &dyn Fn(&mut [u8]) -> io::Result<usize>| {
+        let remaining = self.limit.saturating_sub(position);
+        let wanted = (len.max(self.chunk_bytes) as u64).min(remaining) as usize;
+        let read_into_zeroed = |read: &dyn Fn(&mut [u8]) -> io::Result<usize>| {
             let mut bytes = vec![0; wanted];
             let got = read(&mut bytes)?;
             bytes.truncate(got);
             Ok(bytes)
         };
-        let read = match self.source {
-            Source::Disk => self.file.read_vec(wanted, position),
-            Source::Memory => into_zeros(&|bytes| self.file.read_at_now(bytes, position)),
-            Source::Medium => into_zeros(&|bytes| self.file.read_at_medium(bytes, position)),
+        let read = match self.mode {
+            ReadMode::Blocking => self.file.read_vec(wanted, position),
+            ReadMode::CacheOnly => {
+                read_into_zeroed(&|bytes| self.file.read_at_now(bytes, position))
+            }
+            ReadMode::Uncached => {
+                read_into_zeroed(&|bytes| self.file.read_at_medium(bytes, position))
+            }
         };
         self.chunk = read.map_err(LogError::io("read", &self.path))?.into();
         self.chunk_position = position;
         Ok(self.chunk.slice(..len.min(self.chunk.len())))
     }
 
-    fn held(&self, position: u64, len: usize) -> Option<Bytes> {
+    fn buffered(&self, position: u64, len: usize) -> Option<Bytes> {
         let start = usize::try_from(position.checked_sub(self.chunk_position)?).ok()?;
         let end = start.checked_add(len)?;
         (end <= self.chunk.len()).then(|| self.chunk.slice(start..end))
@@ -102,14 +106,14 @@ impl ChunkReader {
 
 /// The constraints against which scanned batches are validated.
 #[derive(Clone, Copy)]
-pub(crate) struct Context<'a> {
+pub(crate) struct BatchContext<'a> {
     /// `None` while the epochs file itself is being rebuilt.
     pub(crate) epochs: Option<&'a Epochs>,
     /// Upper bound on the end offset of any batch.
     pub(crate) end_max: Offset,
 }
 
-impl Context<'_> {
+impl BatchContext<'_> {
     /// Decodes the header at the front of `bytes`, if it is valid in this context. Its base offset
     /// must be `expected`, or may be higher unless `exact`.
     pub(crate) fn header(
@@ -119,7 +123,7 @@ impl Context<'_> {
         exact: bool,
     ) -> Option<BatchHeader> {
         let header = BatchHeader::decode(bytes).ok()?;
-        self.admits(&header, expected, exact).then_some(header)
+        self.is_valid(&header, expected, exact).then_some(header)
     }
 
     /// Returns the batch at the front of `bytes`, if it starts at `expected` and passes
@@ -134,13 +138,13 @@ impl Context<'_> {
 
     /// Returns whether a header is valid in this context. Its base offset must be `expected`, or
     /// may be higher unless `exact`.
-    fn admits(&self, header: &BatchHeader, expected: Offset, exact: bool) -> bool {
+    fn is_valid(&self, header: &BatchHeader, expected: Offset, exact: bool) -> bool {
         let base = header.base_offset;
-        let placed = match exact {
+        let offset_matches = match exact {
             true => base == expected,
             false => base >= expected,
         };
-        placed
+        offset_matches
             && header.size_bytes <= BATCH_BYTES_MAX
             && header.end_offset() <= self.end_max
             && self
@@ -160,23 +164,23 @@ pub(crate) enum Step {
 }
 
 /// A cursor over the batches of one segment file.
-pub(crate) struct Walk<'a> {
+pub(crate) struct BatchScanner<'a> {
     reader: ChunkReader,
-    context: Context<'a>,
+    context: BatchContext<'a>,
     /// Expected position of the next batch.
     pub(crate) position: u64,
     /// Expected base offset of the next batch.
     pub(crate) offset: Offset,
 }
 
-impl<'a> Walk<'a> {
+impl<'a> BatchScanner<'a> {
     pub(crate) fn new(
         reader: ChunkReader,
-        context: Context<'a>,
+        context: BatchContext<'a>,
         position: u64,
         offset: Offset,
-    ) -> Walk<'a> {
-        Walk {
+    ) -> BatchScanner<'a> {
+        BatchScanner {
             reader,
             context,
             position,
@@ -225,7 +229,7 @@ impl<'a> Walk<'a> {
     /// Returns the skipped offsets, or `None` without moving if there is no such batch.
     pub(crate) fn resync(&mut self) -> Result<Option<Range<Offset>>, LogError> {
         let offset = self.offset;
-        let Some((next, base)) = self.next_sound()? else {
+        let Some((next, base)) = self.find_next_valid()? else {
             return Ok(None);
         };
         self.position = next;
@@ -233,7 +237,7 @@ impl<'a> Walk<'a> {
         Ok(Some(offset..base))
     }
 
-    fn next_sound(&mut self) -> Result<Option<(u64, Offset)>, LogError> {
+    fn find_next_valid(&mut self) -> Result<Option<(u64, Offset)>, LogError> {
         // The length field of a damaged batch is usually intact, so try it first.
         let head = self.reader.get(self.position, BatchHeader::SIZE_BYTES)?;
         if let Ok(header) = BatchHeader::decode(&head)
@@ -250,19 +254,19 @@ impl<'a> Walk<'a> {
             if window.len() < BatchHeader::SIZE_BYTES {
                 break;
             }
-            let places = window.len() - BatchHeader::SIZE_BYTES + 1;
+            let candidates = window.len() - BatchHeader::SIZE_BYTES + 1;
             for (at, bytes) in window.windows(BatchHeader::SIZE_BYTES).enumerate() {
                 // The magic byte rules out almost every position.
                 if bytes.get(BatchHeader::PREFIX_BYTES - 1) != Some(&2) {
                     continue;
                 }
                 if self.context.header(bytes, self.offset, false).is_some()
-                    && let Some(base) = self.confirmed(next + at as u64)?
+                    && let Some(base) = self.confirm_batch(next + at as u64)?
                 {
                     return Ok(Some((next + at as u64, base)));
                 }
             }
-            next += places as u64;
+            next += candidates as u64;
         }
         Ok(None)
     }
@@ -270,15 +274,15 @@ impl<'a> Walk<'a> {
     /// Returns the base offset of the batch at `position`, if it is valid and the following data
     /// continues from its end. A record value may contain a whole batch, which must never be
     /// mistaken for one of the log's.
-    fn confirmed(&mut self, position: u64) -> Result<Option<Offset>, LogError> {
+    fn confirm_batch(&mut self, position: u64) -> Result<Option<Offset>, LogError> {
         let Some(batch) = self.batch_at(position, self.offset, false)? else {
             return Ok(None);
         };
         let end = batch.header().end_offset();
         let next = position + batch.header().size_bytes as u64;
-        let goes_on = end == self.context.end_max
+        let is_continued = end == self.context.end_max
             || next >= self.reader.limit
             || self.header_at(next, end, true)?.is_some();
-        Ok(goes_on.then_some(batch.header().base_offset))
+        Ok(is_continued.then_some(batch.header().base_offset))
     }
 }

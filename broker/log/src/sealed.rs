@@ -3,7 +3,7 @@
 
 use crate::LogError;
 use crate::files::{self, PRODUCERS};
-use crate::limits::PRODUCERS_KEPT;
+use crate::limits::PRODUCERS_RETAINED_MIN;
 use crate::log::Log;
 use crate::producers::Producers;
 use headwater_record::{LeaderEpoch, Offset};
@@ -29,7 +29,7 @@ pub struct SegmentContext {
     /// before the segment.
     pub epochs: Vec<(LeaderEpoch, Offset)>,
     /// Append time markers within the segment: offset, and milliseconds since the Unix epoch.
-    pub append_marks: Vec<(Offset, i64)>,
+    pub append_markers: Vec<(Offset, i64)>,
     /// Upper bound on the append time of its records; `None` if unknown.
     pub latest_append_ms: Option<i64>,
     /// The encoded producer snapshot at its end. `None` if there is no intact one: snapshots are
@@ -65,22 +65,22 @@ impl Log {
     pub fn segment_context(&self, base: Offset, end: Offset) -> Result<SegmentContext, LogError> {
         if base > end || end > self.end {
             return Err(LogError::OutOfRange {
-                asked: base.max(end),
+                requested: base.max(end),
                 start: self.log_start,
                 end: self.end,
             });
         }
-        let path = files::at_offset(self.key, end, PRODUCERS);
+        let path = files::offset_path(self.key, end, PRODUCERS);
         let producers = files::read_small(&*self.env.disk, &path)?;
         let producers = producers.and_then(|bytes| Producers::decode(&bytes));
         // Keep the snapshot small: every read from the tier loads the footer that holds it.
         let producers = producers.map(|mut producers| {
-            producers.evict(PRODUCERS_KEPT, Offset::MAX);
+            producers.evict(PRODUCERS_RETAINED_MIN, Offset::MAX);
             producers.encode()
         });
         Ok(SegmentContext {
             epochs: self.epochs.covering(base..end),
-            append_marks: self.append_times.within(base..end),
+            append_markers: self.append_times.within(base..end),
             latest_append_ms: self.append_times.latest_below(end),
             producers,
         })

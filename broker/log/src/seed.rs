@@ -1,7 +1,7 @@
 //! Creates a partition's directory from the tier's metadata: no records, but all the state needed
 //! to append after them.
 
-use crate::append_times::AppendMark;
+use crate::append_times::AppendTimeMarker;
 use crate::config::PartitionKey;
 use crate::disk::create_dir_all_synced;
 use crate::env::LogEnv;
@@ -9,14 +9,14 @@ use crate::epochs::Epochs;
 use crate::files::{self, APPEND_TIMES, EPOCHS, LOG, PRODUCERS, START};
 use crate::log::Log;
 use crate::producers::Producers;
-use crate::start::Starts;
+use crate::start::StartOffsets;
 use crate::{Disk, LogError, MarkState};
 use headwater_record::{LeaderEpoch, Offset};
 use std::io;
 use std::path::{Path, PathBuf};
 
 /// Extension of an incomplete directory. A later seeding replaces it.
-const UNFINISHED: &str = "seed";
+const STAGING_EXTENSION: &str = "seed";
 
 /// The initial state of a log whose records are all in the tier.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,22 +50,22 @@ impl Log {
             let source = io::ErrorKind::AlreadyExists.into();
             return Err(LogError::io("seed", &dir)(source));
         }
-        let unfinished = PathBuf::from(format!("{}.{UNFINISHED}", dir.display()));
-        remove_unfinished(disk, &unfinished)?;
-        let created = create_dir_all_synced(disk, &unfinished);
-        created.map_err(LogError::io("create", &unfinished))?;
+        let staging = PathBuf::from(format!("{}.{STAGING_EXTENSION}", dir.display()));
+        remove_staging_dir(disk, &staging)?;
+        let created = create_dir_all_synced(disk, &staging);
+        created.map_err(LogError::io("create", &staging))?;
         for (name, bytes) in &contents {
-            write_synced(disk, &unfinished.join(name), bytes)?;
+            write_synced(disk, &staging.join(name), bytes)?;
         }
-        sync_dir(disk, &unfinished)?;
+        sync_dir(disk, &staging)?;
         // A stale mark from a deleted directory must not apply to this one.
         if matches!(env.marks.get(key), MarkState::Valid { .. }) {
             env.marks.remove(key)?;
             env.marks.sync(env.marks.shard_of(key))?;
         }
         // Commit point.
-        disk.rename(&unfinished, &dir)
-            .map_err(LogError::io("rename", &unfinished))?;
+        disk.rename(&staging, &dir)
+            .map_err(LogError::io("rename", &staging))?;
         dir.parent()
             .map_or(Ok(()), |parent| sync_dir(disk, parent))?;
         // Write the mark last: a mark without its directory would look like damage. Until then, the
@@ -84,7 +84,7 @@ impl LogSeed {
         if log_start > end {
             return Err(format!("log start {log_start} is above the log end {end}"));
         }
-        let epochs = Epochs::checked(&self.epochs)
+        let epochs = Epochs::from_entries(&self.epochs)
             .ok_or("leader epochs or their start offsets are not strictly increasing")?;
         if let Some((epoch, start)) = self.epochs.last().filter(|(_, start)| *start > end) {
             let LeaderEpoch(epoch) = epoch;
@@ -95,7 +95,7 @@ impl LogSeed {
         let mut files = vec![
             (files::offset_name(end, LOG), Vec::new()),
             (EPOCHS.to_owned(), epochs.encode()),
-            (START.to_owned(), Starts::new(log_start, end).encode()),
+            (START.to_owned(), StartOffsets::new(log_start, end).encode()),
         ];
         if let Some(bytes) = &self.producers {
             Producers::decode(bytes).ok_or("the producer snapshot is damaged")?;
@@ -103,8 +103,8 @@ impl LogSeed {
         }
         if let (Some(ms), Some(last)) = (self.latest_append_ms, end.get().checked_sub(1)) {
             let offset = Offset::new(last);
-            let mark = AppendMark { offset, ms };
-            files.push((APPEND_TIMES.to_owned(), mark.encode().to_vec()));
+            let marker = AppendTimeMarker { offset, ms };
+            files.push((APPEND_TIMES.to_owned(), marker.encode().to_vec()));
         }
         Ok(files)
     }
@@ -124,7 +124,7 @@ fn sync_dir(disk: &dyn Disk, dir: &Path) -> Result<(), LogError> {
 }
 
 /// Removes the leftovers of an interrupted seeding.
-fn remove_unfinished(disk: &dyn Disk, dir: &Path) -> Result<(), LogError> {
+fn remove_staging_dir(disk: &dyn Disk, dir: &Path) -> Result<(), LogError> {
     let names = match disk.list(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         listed => listed.map_err(LogError::io("list", dir))?,

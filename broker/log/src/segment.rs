@@ -6,7 +6,7 @@ use crate::epochs::Epochs;
 use crate::files::{self, INDEX, LOG, TIME_INDEX};
 use crate::index::file::{self as index_file, IndexFile};
 use crate::index::{Entry, SegmentIndex};
-use crate::scan::{ChunkReader, Context, Step, Walk};
+use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::{DiskFile, LogError};
 use headwater_record::Offset;
 use std::path::PathBuf;
@@ -28,7 +28,7 @@ pub(crate) struct Segment {
 /// The result of an index lookup: the position to start reading at, and that of the next index
 /// entry.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Place {
+pub(crate) struct IndexPosition {
     pub(crate) offset: Offset,
     pub(crate) position: u64,
     pub(crate) next_position: Option<u64>,
@@ -76,7 +76,7 @@ impl Segment {
     }
 
     pub(crate) fn log_path(&self) -> PathBuf {
-        files::at_offset(self.key, self.base_offset, LOG)
+        files::offset_path(self.key, self.base_offset, LOG)
     }
 
     pub(crate) fn open(&self, env: &LogEnv) -> Result<Arc<dyn DiskFile>, LogError> {
@@ -105,10 +105,10 @@ impl Segment {
     }
 
     /// Returns the last indexed position at or below `offset`, if the index is in memory.
-    pub(crate) fn locate_in_memory(&self, offset: Offset) -> Option<Place> {
+    pub(crate) fn locate_in_memory(&self, offset: Offset) -> Option<IndexPosition> {
         let relative_offset = offset.since(self.base_offset);
         let found = self.read_index(|index| index.at_offset(relative_offset));
-        found.map(|(entry, next)| self.place(entry, next))
+        found.map(|(entry, next)| self.position_of(entry, next))
     }
 
     /// Returns the last indexed position at or below `offset`.
@@ -117,17 +117,17 @@ impl Segment {
         env: &LogEnv,
         epochs: &Epochs,
         offset: Offset,
-    ) -> Result<Place, LogError> {
-        if let Some(place) = self.locate_in_memory(offset) {
-            return Ok(place);
+    ) -> Result<IndexPosition, LogError> {
+        if let Some(position) = self.locate_in_memory(offset) {
+            return Ok(position);
         }
         let relative_offset = offset.since(self.base_offset);
-        let place = |(entry, next): (Entry, Option<u64>)| self.place(entry, next);
+        let to_position = |(entry, next): (Entry, Option<u64>)| self.position_of(entry, next);
         if let Some(found) = self.locate_in_file(env, relative_offset)? {
-            return Ok(place(found));
+            return Ok(to_position(found));
         }
         let index = self.rebuild_index(env, epochs)?;
-        Ok(place(index.at_offset(relative_offset)))
+        Ok(to_position(index.at_offset(relative_offset)))
     }
 
     /// Returns the last indexed position before which all timestamps are less than `timestamp_ms`,
@@ -137,33 +137,33 @@ impl Segment {
         env: &LogEnv,
         epochs: &Epochs,
         timestamp_ms: i64,
-    ) -> Result<Option<Place>, LogError> {
+    ) -> Result<Option<IndexPosition>, LogError> {
         let find = |index: &SegmentIndex| {
             (index.max_timestamp_ms >= timestamp_ms).then(|| index.at_time(timestamp_ms))
         };
-        let place = |entry: Entry| self.place(entry, None);
+        let to_position = |entry: Entry| self.position_of(entry, None);
         if self.read_index(|index| index.has_legacy_times) == Some(true) {
             let scanned = self.scan_index(env, epochs, self.end_offset(), self.size_bytes())?;
             self.with_index(|index| index.correct_times(&scanned));
         }
         let find_current = |index: &SegmentIndex| (!index.has_legacy_times).then(|| find(index));
         if let Some(found) = self.read_index(find_current).flatten() {
-            return Ok(found.map(place));
+            return Ok(found.map(to_position));
         }
         if let Some(found) = self.locate_time_in_file(env, timestamp_ms)? {
-            return Ok(found.map(place));
+            return Ok(found.map(to_position));
         }
         let index = self.rebuild_index(env, epochs)?;
-        Ok(find(&index).map(place))
+        Ok(find(&index).map(to_position))
     }
 
     /// Returns the start of the segment, the fallback when an index is wrong.
-    pub(crate) fn beginning(&self) -> Place {
-        self.place(Entry::FIRST, None)
+    pub(crate) fn start_position(&self) -> IndexPosition {
+        self.position_of(Entry::FIRST, None)
     }
 
-    fn place(&self, entry: Entry, next_position: Option<u64>) -> Place {
-        Place {
+    fn position_of(&self, entry: Entry, next_position: Option<u64>) -> IndexPosition {
+        IndexPosition {
             offset: self.base_offset.plus(u64::from(entry.relative_offset)),
             position: u64::from(entry.position),
             next_position,
@@ -176,26 +176,26 @@ impl Segment {
         relative_offset: u64,
     ) -> Result<Option<(Entry, Option<u64>)>, LogError> {
         let (base, end, size) = (self.base_offset, self.end_offset(), self.size_bytes());
-        let Some(file) = IndexFile::offsets(env, self.key, base, end, size)? else {
+        let Some(file) = IndexFile::open_offset_index(env, self.key, base, end, size)? else {
             return Ok(None);
         };
-        let later = index_file::partition_point(file.head.entries, |at| {
+        let next_index = index_file::partition_point(file.header.entries, |at| {
             let entry = file.offset_entry(at)?;
             Ok(entry.map(|entry| u64::from(entry.relative_offset) <= relative_offset))
         })?;
-        let Some(later) = later else {
+        let Some(next_index) = next_index else {
             return Ok(None);
         };
         let mut found = Entry::FIRST;
-        if let Some(at) = later.checked_sub(1) {
+        if let Some(at) = next_index.checked_sub(1) {
             let Some(entry) = file.offset_entry(at)? else {
                 return Ok(None);
             };
             found.relative_offset = entry.relative_offset;
             found.position = entry.position;
         }
-        let next = match later < file.head.entries {
-            true => file.offset_entry(later)?,
+        let next = match next_index < file.header.entries {
+            true => file.offset_entry(next_index)?,
             false => None,
         };
         Ok(Some((found, next.map(|next| u64::from(next.position)))))
@@ -207,20 +207,20 @@ impl Segment {
         timestamp_ms: i64,
     ) -> Result<Option<Option<Entry>>, LogError> {
         let (base, end, size) = (self.base_offset, self.end_offset(), self.size_bytes());
-        let Some(file) = IndexFile::times(env, self.key, base, end, size)? else {
+        let Some(file) = IndexFile::open_time_index(env, self.key, base, end, size)? else {
             return Ok(None);
         };
-        if file.head.max_timestamp_ms < timestamp_ms {
+        if file.header.max_timestamp_ms < timestamp_ms {
             return Ok(Some(None));
         }
-        let later = index_file::partition_point(file.head.entries, |at| {
+        let next_index = index_file::partition_point(file.header.entries, |at| {
             let entry = file.time_entry(at)?;
             Ok(entry.map(|entry| entry.max_before_ms < timestamp_ms))
         })?;
-        let Some(later) = later else {
+        let Some(next_index) = next_index else {
             return Ok(None);
         };
-        let Some(at) = later.checked_sub(1) else {
+        let Some(at) = next_index.checked_sub(1) else {
             return Ok(Some(Some(Entry::FIRST)));
         };
         let Some(time) = file.time_entry(at)? else {
@@ -253,19 +253,19 @@ impl Segment {
         size: u64,
     ) -> Result<SegmentIndex, LogError> {
         let reader = ChunkReader::new(self.open(env)?, self.log_path(), size);
-        let context = Context {
+        let context = BatchContext {
             epochs: Some(epochs),
             end_max: end,
         };
-        let mut walk = Walk::new(reader, context, 0, self.base_offset);
+        let mut scanner = BatchScanner::new(reader, context, 0, self.base_offset);
         let mut index = SegmentIndex::new(REBUILT_INTERVAL_BYTES);
         loop {
-            match walk.step()? {
+            match scanner.step()? {
                 Step::Batch(position, batch) => {
                     let relative_offset = batch.header().base_offset.since(self.base_offset);
-                    index.note(relative_offset, position, batch.max_timestamp_ms());
+                    index.add_batch(relative_offset, position, batch.max_timestamp_ms());
                 }
-                Step::Invalid if walk.resync()?.is_some() => {}
+                Step::Invalid if scanner.resync()?.is_some() => {}
                 Step::Invalid | Step::End => break,
             }
         }
@@ -293,7 +293,7 @@ impl Segment {
     /// Writes the index files. They are derived, so a failure costs only time later.
     pub(crate) fn write_index(&self, env: &LogEnv, index: &SegmentIndex) {
         let (end, size) = (self.end_offset(), self.size_bytes());
-        self.forget_index_files(env);
+        self.invalidate_index_files(env);
         let disk = &*env.disk;
         if let Err(error) = index_file::write(disk, self.key, self.base_offset, end, size, index) {
             tracing::warn!(%error, "cannot write the index; it will be rebuilt when needed");
@@ -310,10 +310,10 @@ impl Segment {
         }
     }
 
-    fn forget_index_files(&self, env: &LogEnv) {
+    fn invalidate_index_files(&self, env: &LogEnv) {
         for extension in [INDEX, TIME_INDEX] {
             env.files
-                .forget(&files::at_offset(self.key, self.base_offset, extension));
+                .invalidate(&files::offset_path(self.key, self.base_offset, extension));
         }
     }
 
@@ -331,8 +331,8 @@ impl Segment {
     }
 
     fn remove_file(&self, env: &LogEnv, extension: &str) -> Result<(), LogError> {
-        let path = files::at_offset(self.key, self.base_offset, extension);
-        env.files.forget(&path);
+        let path = files::offset_path(self.key, self.base_offset, extension);
+        env.files.invalidate(&path);
         files::remove(&*env.disk, &path)
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::config::PartitionKey;
 use crate::files::{self, EPOCHS};
-use crate::start::Starts;
+use crate::start::StartOffsets;
 use crate::{Disk, LogError};
 use headwater_record::Offset;
 use std::ops::Range;
@@ -16,38 +16,44 @@ pub(crate) struct Shared {
     /// unexpected bytes.
     pub(crate) generation: AtomicU64,
     /// The synced contents of the `start` file. Nothing at or above `local` may be unlinked.
-    durable: Mutex<Starts>,
+    durable_starts: Mutex<StartOffsets>,
     /// Version of the synced epochs file.
     epochs_written: Mutex<u64>,
-    /// Serializes writes of the `start` file, so that `durable` is never held during I/O.
+    /// Serializes writes of the `start` file, so that `durable_starts` is never held during I/O.
     start_file: Mutex<()>,
     damaged: Mutex<Vec<Range<Offset>>>,
 }
 
 impl Shared {
-    pub(crate) fn new(durable: Starts, damaged: Vec<Range<Offset>>) -> Shared {
+    pub(crate) fn new(durable: StartOffsets, damaged: Vec<Range<Offset>>) -> Shared {
         Shared {
-            durable: Mutex::new(durable),
+            durable_starts: Mutex::new(durable),
             damaged: Mutex::new(damaged),
             ..Shared::default()
         }
     }
 
     /// Returns the start offsets that survive a crash.
-    pub(crate) fn durable(&self) -> Starts {
-        *self.durable.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn durable_starts(&self) -> StartOffsets {
+        *self
+            .durable_starts
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Runs `write` under the file lock. It receives the durable start offsets, and must persist
     /// those that it returns.
     pub(crate) fn write_starts(
         &self,
-        write: impl FnOnce(Starts) -> Result<Starts, LogError>,
+        write: impl FnOnce(StartOffsets) -> Result<StartOffsets, LogError>,
     ) -> Result<(), LogError> {
-        let turn = self.start_file.lock();
-        let _turn = turn.unwrap_or_else(PoisonError::into_inner);
-        let written = write(self.durable())?;
-        *self.durable.lock().unwrap_or_else(PoisonError::into_inner) = written;
+        let lock = self.start_file.lock();
+        let _guard = lock.unwrap_or_else(PoisonError::into_inner);
+        let written = write(self.durable_starts())?;
+        *self
+            .durable_starts
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner) = written;
         Ok(())
     }
 
@@ -62,7 +68,7 @@ impl Shared {
         let written = self.epochs_written.lock();
         let mut written = written.unwrap_or_else(PoisonError::into_inner);
         if *written < version {
-            files::replace(disk, &files::named(key, EPOCHS), bytes, true)?;
+            files::replace(disk, &files::named_path(key, EPOCHS), bytes, true)?;
             *written = version;
         }
         Ok(())

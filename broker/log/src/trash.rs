@@ -19,7 +19,7 @@ const DELETED_SUFFIX: &str = ".deleted";
 
 /// The state, according to the metadata, of a topic that has a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TopicFate {
+pub enum TopicDisposition {
     /// The topic exists.
     Keep,
     /// The topic is marked as deleted.
@@ -52,10 +52,10 @@ impl Trash {
     /// opening any log.
     pub fn open(
         env: LogEnv,
-        fate: impl Fn(Uuid) -> TopicFate,
+        disposition: impl Fn(Uuid) -> TopicDisposition,
     ) -> Result<(Trash, Vec<String>), LogError> {
         let topics = Path::new(TOPICS_DIR);
-        create_dir_all_synced(&*env.disk, topics).map_err(failed("create", topics))?;
+        create_dir_all_synced(&*env.disk, topics).map_err(io_error("create", topics))?;
         let mut trash = Trash {
             env,
             deleted: VecDeque::new(),
@@ -66,15 +66,15 @@ impl Trash {
             .env
             .disk
             .list(topics)
-            .map_err(failed("list", topics))?;
+            .map_err(io_error("list", topics))?;
         for (name, is_dir) in names {
             match Entry::parse(&name).filter(|_| is_dir) {
                 Some(Entry::Deleted(topic)) => trash.deleted.push_back(topic),
                 Some(Entry::DeletedReplica(key)) => trash.replicas.push_back(key),
-                Some(Entry::Topic(topic)) => match fate(topic) {
-                    TopicFate::Keep => {}
-                    TopicFate::Delete => trash.delete(topic)?,
-                    TopicFate::Unknown => quarantined.push(name),
+                Some(Entry::Topic(topic)) => match disposition(topic) {
+                    TopicDisposition::Keep => {}
+                    TopicDisposition::Delete => trash.delete(topic)?,
+                    TopicDisposition::Unknown => quarantined.push(name),
                 },
                 None => quarantined.push(name),
             }
@@ -89,14 +89,14 @@ impl Trash {
     /// Idempotent: a missing directory is not an error.
     pub fn delete(&mut self, topic: Uuid) -> Result<(), LogError> {
         let (dir, deleted) = (topic_dir(topic), deleted_dir(topic));
-        self.env.files.forget_dir(&dir);
+        self.env.files.invalidate_dir(&dir);
         let disk = &*self.env.disk;
-        if disk.exists(&dir).map_err(failed("stat", &dir))? {
+        if disk.exists(&dir).map_err(io_error("stat", &dir))? {
             disk.rename(&dir, &deleted)
-                .map_err(failed("rename", &dir))?;
+                .map_err(io_error("rename", &dir))?;
         }
         let topics = Path::new(TOPICS_DIR);
-        disk.sync_dir(topics).map_err(failed("sync", topics))?;
+        disk.sync_dir(topics).map_err(io_error("sync", topics))?;
         if !self.deleted.contains(&topic) {
             self.deleted.push_back(topic);
         }
@@ -106,7 +106,7 @@ impl Trash {
     /// Durably renames a partition's directory for deletion by `step`. Its log must not be open.
     pub fn delete_replica(&mut self, key: PartitionKey) -> Result<(), LogError> {
         let (dir, deleted) = (partition_dir(key), deleted_replica_dir(key));
-        self.env.files.forget_dir(&dir);
+        self.env.files.invalidate_dir(&dir);
         let env = &self.env;
         let disk = &*env.disk;
         // Remove the journal data and the mark first: after a crash, they must not apply to a
@@ -115,7 +115,7 @@ impl Trash {
         env.journal.forget(key, shard)?;
         env.marks.remove(key)?;
         env.marks.sync(shard)?;
-        if !disk.exists(&dir).map_err(failed("stat", &dir))? {
+        if !disk.exists(&dir).map_err(io_error("stat", &dir))? {
             return Ok(());
         }
         if self.replicas.contains(&key) {
@@ -123,16 +123,16 @@ impl Trash {
             remove_dir(disk, &deleted, &mut { usize::MAX })?;
         }
         disk.rename(&dir, &deleted)
-            .map_err(failed("rename", &dir))?;
+            .map_err(io_error("rename", &dir))?;
         let (topic, topics) = (topic_dir(key.topic), Path::new(TOPICS_DIR));
         // Sync the new name first: a crash may leave both names, but never neither.
         for dir in [topics, &topic] {
-            disk.sync_dir(dir).map_err(failed("sync", dir))?;
+            disk.sync_dir(dir).map_err(io_error("sync", dir))?;
         }
         // This fails if other partitions remain. An empty directory would be unknown once the topic
         // is deleted.
         if disk.remove_dir(&topic).is_ok() {
-            disk.sync_dir(topics).map_err(failed("sync", topics))?;
+            disk.sync_dir(topics).map_err(io_error("sync", topics))?;
         }
         if !self.replicas.contains(&key) {
             self.replicas.push_back(key);
@@ -143,7 +143,7 @@ impl Trash {
     /// Returns the partitions that have a directory on this disk.
     pub fn stored_replicas(&self) -> Result<Vec<PartitionKey>, LogError> {
         let topics = Path::new(TOPICS_DIR);
-        let list = |dir: &Path| self.env.disk.list(dir).map_err(failed("list", dir));
+        let list = |dir: &Path| self.env.disk.list(dir).map_err(io_error("list", dir));
         let mut stored = Vec::new();
         for (name, _) in list(topics)? {
             let Some(Entry::Topic(topic)) = Entry::parse(&name) else {
@@ -185,8 +185,8 @@ impl Trash {
         };
         let dir = deleted_dir(topic);
         let disk = &*self.env.disk;
-        let is_there = disk.exists(&dir).map_err(failed("stat", &dir))?;
-        if is_there && !empty_dir(disk, &dir, &mut { files_max })? {
+        let exists = disk.exists(&dir).map_err(io_error("stat", &dir))?;
+        if exists && !empty_dir(disk, &dir, &mut { files_max })? {
             return Ok(TrashStep {
                 finished: None,
                 more: true,
@@ -194,11 +194,11 @@ impl Trash {
         }
         // Remove the marks while the directory still exists, so that a crash resumes their removal.
         self.env.marks.remove_topic(topic)?;
-        if is_there {
-            disk.remove_dir(&dir).map_err(failed("remove", &dir))?;
+        if exists {
+            disk.remove_dir(&dir).map_err(io_error("remove", &dir))?;
         }
         let topics = Path::new(TOPICS_DIR);
-        disk.sync_dir(topics).map_err(failed("sync", topics))?;
+        disk.sync_dir(topics).map_err(io_error("sync", topics))?;
         self.deleted.pop_front();
         Ok(TrashStep {
             finished: Some(topic),
@@ -211,17 +211,17 @@ impl Trash {
     fn quarantine(&self, name: &str) -> Result<(), LogError> {
         let (from, quarantine) = (Path::new(TOPICS_DIR).join(name), Path::new(QUARANTINE_DIR));
         let disk = &*self.env.disk;
-        create_dir_all_synced(disk, quarantine).map_err(failed("create", quarantine))?;
+        create_dir_all_synced(disk, quarantine).map_err(io_error("create", quarantine))?;
         let mut to = quarantine.join(name);
         let mut number = 1;
-        while disk.exists(&to).map_err(failed("stat", &to))? {
+        while disk.exists(&to).map_err(io_error("stat", &to))? {
             number += 1;
             to = quarantine.join(format!("{name}.{number}"));
         }
-        disk.rename(&from, &to).map_err(failed("rename", &from))?;
+        disk.rename(&from, &to).map_err(io_error("rename", &from))?;
         // Sync the new name first: a crash may leave both names, but never neither.
         for dir in [quarantine, Path::new(TOPICS_DIR)] {
-            disk.sync_dir(dir).map_err(failed("sync", dir))?;
+            disk.sync_dir(dir).map_err(io_error("sync", dir))?;
         }
         Ok(())
     }
@@ -233,7 +233,7 @@ pub fn quarantined(disk: &dyn Disk) -> Result<Vec<String>, LogError> {
     match disk.list(dir) {
         Ok(entries) => Ok(entries.into_iter().map(|(name, _)| name).collect()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-        Err(error) => Err(failed("list", dir)(error)),
+        Err(error) => Err(io_error("list", dir)(error)),
     }
 }
 
@@ -283,11 +283,11 @@ fn deleted_replica_dir(key: PartitionKey) -> PathBuf {
 /// Recursively removes a directory, if it exists, and returns whether it is gone. Each removal
 /// except that of `dir` itself is charged to `budget`.
 fn remove_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, LogError> {
-    if disk.exists(dir).map_err(failed("stat", dir))? {
+    if disk.exists(dir).map_err(io_error("stat", dir))? {
         if !empty_dir(disk, dir, budget)? {
             return Ok(false);
         }
-        disk.remove_dir(dir).map_err(failed("remove", dir))?;
+        disk.remove_dir(dir).map_err(io_error("remove", dir))?;
     }
     Ok(true)
 }
@@ -295,26 +295,26 @@ fn remove_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, L
 /// Removes a directory's contents, charging each removal to `budget`. Returns whether it is now
 /// empty.
 fn empty_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, LogError> {
-    for (name, is_dir) in disk.list(dir).map_err(failed("list", dir))? {
+    for (name, is_dir) in disk.list(dir).map_err(io_error("list", dir))? {
         let path = dir.join(name);
         if is_dir && !empty_dir(disk, &path, budget)? {
             return Ok(false);
         }
-        let Some(left) = budget.checked_sub(1) else {
+        let Some(remaining) = budget.checked_sub(1) else {
             return Ok(false);
         };
-        *budget = left;
+        *budget = remaining;
         let removed = if is_dir {
             disk.remove_dir(&path)
         } else {
             disk.remove_file(&path)
         };
-        removed.map_err(failed("remove", &path))?;
+        removed.map_err(io_error("remove", &path))?;
     }
     Ok(true)
 }
 
-fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> LogError {
+fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> LogError {
     move |source| LogError::Io {
         action,
         path: path.to_owned(),
@@ -331,11 +331,15 @@ mod tests {
     use std::sync::Arc;
 
     const KEPT: Uuid = Uuid::from_u128(1);
-    const GONE: Uuid = Uuid::from_u128(2);
-    const STRANGE: Uuid = Uuid::from_u128(3);
+    const DELETED: Uuid = Uuid::from_u128(2);
+    const UNKNOWN: Uuid = Uuid::from_u128(3);
 
-    fn fate(topic: Uuid) -> TopicFate {
-        [TopicFate::Keep, TopicFate::Delete, TopicFate::Unknown][topic.as_u128() as usize - 1]
+    fn disposition_of(topic: Uuid) -> TopicDisposition {
+        [
+            TopicDisposition::Keep,
+            TopicDisposition::Delete,
+            TopicDisposition::Unknown,
+        ][topic.as_u128() as usize - 1]
     }
 
     fn key(topic: Uuid, index: u32) -> PartitionKey {
@@ -358,7 +362,7 @@ mod tests {
     fn setup() -> SimDisk {
         let disk = SimDisk::new(1);
         let marks = env(&disk).marks;
-        for topic in [KEPT, GONE, STRANGE] {
+        for topic in [KEPT, DELETED, UNKNOWN] {
             for index in 0..2 {
                 for file in ["a.log", "a.index", "epochs"] {
                     disk.put(
@@ -395,12 +399,12 @@ mod tests {
     fn check(disk: &SimDisk, context: &str) {
         let kept = files_below(disk, &topic_dir(KEPT));
         assert_eq!(kept, 6, "{context}: the kept topic is whole");
-        assert!(!disk.exists(&topic_dir(GONE)).unwrap(), "{context}");
-        assert!(!disk.exists(&deleted_dir(GONE)).unwrap(), "{context}");
-        assert!(!disk.exists(&topic_dir(STRANGE)).unwrap(), "{context}");
+        assert!(!disk.exists(&topic_dir(DELETED)).unwrap(), "{context}");
+        assert!(!disk.exists(&deleted_dir(DELETED)).unwrap(), "{context}");
+        assert!(!disk.exists(&topic_dir(UNKNOWN)).unwrap(), "{context}");
         assert_eq!(
             quarantined(disk).unwrap(),
-            [STRANGE.to_string()],
+            [UNKNOWN.to_string()],
             "{context}"
         );
         assert_eq!(files_below(disk, Path::new(QUARANTINE_DIR)), 6, "{context}");
@@ -411,105 +415,109 @@ mod tests {
         for index in 0..2 {
             assert_eq!(marks.get(key(KEPT, index)), valid, "{context}");
             assert_eq!(
-                marks.get(key(STRANGE, index)),
+                marks.get(key(UNKNOWN, index)),
                 valid,
                 "{context}: quarantine keeps marks"
             );
-            assert_eq!(marks.get(key(GONE, index)), MarkState::Absent, "{context}");
+            assert_eq!(
+                marks.get(key(DELETED, index)),
+                MarkState::Absent,
+                "{context}"
+            );
         }
     }
 
     #[test]
-    fn at_start_tombstones_are_carried_out_and_strangers_put_in_quarantine() {
+    fn startup_removes_deleted_topics_and_quarantines_unknown_ones() {
         let disk = setup();
-        let (mut trash, quarantined) = Trash::open(env(&disk), fate).unwrap();
-        assert_eq!(quarantined, [STRANGE.to_string()]);
-        assert_eq!(files_below(&disk, &deleted_dir(GONE)), 6);
+        let (mut trash, quarantined) = Trash::open(env(&disk), disposition_of).unwrap();
+        assert_eq!(quarantined, [UNKNOWN.to_string()]);
+        assert_eq!(files_below(&disk, &deleted_dir(DELETED)), 6);
         let (finished, _) = finish(&mut trash, 100);
-        assert_eq!(finished, [GONE]);
+        assert_eq!(finished, [DELETED]);
         assert_eq!(trash.step(1).unwrap(), TrashStep::default());
         check(&disk.crash(Survival::Nothing), "after all");
     }
 
     #[test]
-    fn a_step_unlinks_no_more_than_asked() {
+    fn a_step_unlinks_at_most_files_max() {
         let disk = setup();
-        let (mut trash, _) = Trash::open(env(&disk), fate).unwrap();
-        let mut left = 6;
+        let (mut trash, _) = Trash::open(env(&disk), disposition_of).unwrap();
+        let mut remaining = 6;
         while trash.step(2).unwrap().more {
-            let now = files_below(&disk, &deleted_dir(GONE));
-            assert!(now + 2 >= left);
-            left = now;
+            let current = files_below(&disk, &deleted_dir(DELETED));
+            assert!(current + 2 >= remaining);
+            remaining = current;
         }
-        let (mut trash, _) = Trash::open(env(&setup()), fate).unwrap();
+        let (mut trash, _) = Trash::open(env(&setup()), disposition_of).unwrap();
         // Six files and two partition directories.
-        assert_eq!(finish(&mut trash, 1), (vec![GONE], 8));
+        assert_eq!(finish(&mut trash, 1), (vec![DELETED], 8));
     }
 
     #[test]
     fn power_loss_at_any_moment_neither_stops_a_deletion_nor_loses_a_quarantined_topic() {
         let disk = setup();
         let disk = disk.crash(Survival::Everything);
-        disk.keep_images();
-        let (mut trash, _) = Trash::open(env(&disk), fate).unwrap();
+        disk.record_snapshots();
+        let (mut trash, _) = Trash::open(env(&disk), disposition_of).unwrap();
         finish(&mut trash, 2);
-        let images = disk.take_images();
+        let images = disk.take_snapshots();
         assert!(images.len() > 30, "{} images", images.len());
-        for (place, image) in images.iter().enumerate() {
+        for (index, image) in images.iter().enumerate() {
             for seed in 0..20 {
                 let crashed = image.crash(Survival::Seeded(seed));
-                let (mut trash, _) = Trash::open(env(&crashed), fate).unwrap();
+                let (mut trash, _) = Trash::open(env(&crashed), disposition_of).unwrap();
                 finish(&mut trash, 3);
-                check(&crashed, &format!("image {place}, seed {seed}"));
+                check(&crashed, &format!("image {index}, seed {seed}"));
             }
         }
     }
 
     #[test]
-    fn a_deletion_that_was_confirmed_stays_done() {
+    fn a_confirmed_deletion_is_durable() {
         let disk = setup();
-        let (mut trash, _) = Trash::open(env(&disk), |_| TopicFate::Keep).unwrap();
-        trash.delete(GONE).unwrap();
-        trash.delete(GONE).unwrap();
+        let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
+        trash.delete(DELETED).unwrap();
+        trash.delete(DELETED).unwrap();
         for seed in 0..50 {
             let crashed = disk.crash(Survival::Seeded(seed));
             assert!(
-                !crashed.exists(&topic_dir(GONE)).unwrap(),
+                !crashed.exists(&topic_dir(DELETED)).unwrap(),
                 "seed {seed}: renamed for good"
             );
         }
-        assert_eq!(finish(&mut trash, 100).0, [GONE]);
+        assert_eq!(finish(&mut trash, 100).0, [DELETED]);
         for seed in 0..50 {
             let crashed = disk.crash(Survival::Seeded(seed));
             assert!(
-                !crashed.exists(&deleted_dir(GONE)).unwrap(),
+                !crashed.exists(&deleted_dir(DELETED)).unwrap(),
                 "seed {seed}: gone for good"
             );
         }
-        trash.delete(GONE).unwrap();
+        trash.delete(DELETED).unwrap();
         assert_eq!(
             finish(&mut trash, 100).0,
-            [GONE],
+            [DELETED],
             "a topic without a directory is confirmed too"
         );
     }
 
     #[test]
-    fn a_replica_that_was_taken_away_goes_with_its_mark_whenever_the_power_is_lost() {
+    fn a_removed_replica_and_its_mark_are_deleted_despite_power_loss() {
         let disk = setup().crash(Survival::Everything);
-        disk.keep_images();
-        let (mut trash, _) = Trash::open(env(&disk), |_| TopicFate::Keep).unwrap();
+        disk.record_snapshots();
+        let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
         trash.delete_replica(key(KEPT, 1)).unwrap();
-        let renamed = disk.take_images().len();
+        let renamed = disk.take_snapshots().len();
         assert!(finish(&mut trash, 1).0.is_empty());
-        for (place, image) in disk.take_images().iter().enumerate() {
+        for (index, image) in disk.take_snapshots().iter().enumerate() {
             for seed in 0..20 {
                 let crashed = image.crash(Survival::Seeded(seed));
                 let env = env(&crashed);
                 let (mut trash, quarantined) =
-                    Trash::open(env.clone(), |_| TopicFate::Keep).unwrap();
+                    Trash::open(env.clone(), |_| TopicDisposition::Keep).unwrap();
                 finish(&mut trash, 3);
-                let context = format!("image {renamed} + {place}, seed {seed}");
+                let context = format!("image {renamed} + {index}, seed {seed}");
                 assert!(quarantined.is_empty(), "{context}");
                 let files = crashed.files();
                 let of_topic = files
@@ -528,7 +536,7 @@ mod tests {
     #[test]
     fn the_stored_replicas_are_those_with_a_directory_in_use() {
         let disk = setup();
-        let (mut trash, _) = Trash::open(env(&disk), |_| TopicFate::Keep).unwrap();
+        let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
         trash.delete_replica(key(KEPT, 0)).unwrap();
         let mut stored = trash.stored_replicas().unwrap();
         stored.retain(|key| key.topic == KEPT);
@@ -536,28 +544,28 @@ mod tests {
     }
 
     #[test]
-    fn a_replica_may_be_taken_away_again_before_its_files_are_gone() {
+    fn a_replica_can_be_deleted_again_before_its_files_are_gone() {
         let disk = setup();
-        let (mut trash, _) = Trash::open(env(&disk), |_| TopicFate::Keep).unwrap();
+        let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
         trash.delete_replica(key(KEPT, 1)).unwrap();
         disk.put(&topic_dir(KEPT).join("1/b.log"), b"anew");
         trash.delete_replica(key(KEPT, 1)).unwrap();
         trash.delete_replica(key(KEPT, 0)).unwrap();
         finish(&mut trash, 2);
-        let left = disk.list(Path::new(TOPICS_DIR)).unwrap();
-        let left: Vec<String> = left.into_iter().map(|(name, _)| name).collect();
-        assert_eq!(left, [GONE.to_string(), STRANGE.to_string()]);
+        let remaining = disk.list(Path::new(TOPICS_DIR)).unwrap();
+        let remaining: Vec<String> = remaining.into_iter().map(|(name, _)| name).collect();
+        assert_eq!(remaining, [DELETED.to_string(), UNKNOWN.to_string()]);
     }
 
     #[test]
     fn a_deletion_whose_confirmation_was_lost_is_confirmed_after_the_next_start() {
         let disk = setup();
-        let (mut trash, _) = Trash::open(env(&disk), fate).unwrap();
-        assert_eq!(finish(&mut trash, 100).0, [GONE]);
+        let (mut trash, _) = Trash::open(env(&disk), disposition_of).unwrap();
+        assert_eq!(finish(&mut trash, 100).0, [DELETED]);
         let disk = disk.crash(Survival::Everything);
-        let (mut trash, _) = Trash::open(env(&disk), fate).unwrap();
-        trash.await_confirmation([GONE].into_iter());
-        assert_eq!(finish(&mut trash, 100).0, [GONE]);
+        let (mut trash, _) = Trash::open(env(&disk), disposition_of).unwrap();
+        trash.await_confirmation([DELETED].into_iter());
+        assert_eq!(finish(&mut trash, 100).0, [DELETED]);
         check(&disk, "confirmed again");
     }
 
@@ -565,9 +573,9 @@ mod tests {
     fn an_open_file_of_a_deleted_topic_stays_readable() {
         let disk = setup();
         let env = env(&disk);
-        let path = topic_dir(GONE).join("0/a.log");
+        let path = topic_dir(DELETED).join("0/a.log");
         let file = env.files.get(&*env.disk, &path).unwrap();
-        let (mut trash, _) = Trash::open(env.clone(), fate).unwrap();
+        let (mut trash, _) = Trash::open(env.clone(), disposition_of).unwrap();
         finish(&mut trash, 100);
         let mut bytes = [0; 5];
         file.read_at(&mut bytes, 0).unwrap();
@@ -576,14 +584,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_a_topic_directory_is_quarantined_under_a_name_of_its_own() {
+    fn other_entries_are_quarantined_under_a_unique_name() {
         let disk = setup();
         let upper = format!("{:X}", Uuid::from_u128(0xabc).hyphenated());
         for name in ["note", upper.as_str(), "x.deleted"] {
             disk.put(&Path::new(TOPICS_DIR).join(name), b"?");
         }
         disk.put(&Path::new(QUARANTINE_DIR).join("note"), b"an earlier one");
-        let (_, moved) = Trash::open(env(&disk), |_| TopicFate::Keep).unwrap();
+        let (_, moved) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
         assert_eq!(moved, [upper.as_str(), "note", "x.deleted"]);
         let disk = disk.crash(Survival::Nothing);
         assert_eq!(

@@ -5,7 +5,7 @@ use crate::files;
 use crate::limits::SCAN_CHUNK_BYTES;
 use crate::log::Log;
 use crate::recovery::replay::Replay;
-use crate::scan::{ChunkReader, Context, Step, Walk};
+use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::Segment;
 use headwater_record::Offset;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ impl Log {
             return Ok(());
         }
         let out_of_range = LogError::OutOfRange {
-            asked: end,
+            requested: end,
             start: self.log_start,
             end: self.end,
         };
@@ -45,18 +45,18 @@ impl Log {
             return Err(out_of_range);
         }
         self.failed = true;
-        self.cut_at(boundary)?;
+        self.truncate_at(boundary)?;
         self.failed = false;
         Ok(())
     }
 
-    fn cut_at(&mut self, boundary: Boundary) -> Result<(), LogError> {
+    fn truncate_at(&mut self, boundary: Boundary) -> Result<(), LogError> {
         let Boundary {
-            segment: kept,
+            segment: last_retained,
             position,
             offset: end,
         } = boundary;
-        self.forget_state();
+        self.invalidate_state_file();
         // Do this first, so that neither sync jobs in flight nor the journal can restore truncated
         // data.
         self.shared.generation.fetch_add(1, Ordering::AcqRel);
@@ -67,7 +67,7 @@ impl Log {
         }
         let epochs = Arc::make_mut(&mut self.epochs);
         epochs.truncate(end);
-        self.begun = None;
+        self.writable_epoch = None;
         self.epochs_version += 1;
         let bytes = self.epochs.encode();
         let disk = &*self.env.disk;
@@ -75,10 +75,10 @@ impl Log {
             .write_epochs(disk, self.key, self.epochs_version, &bytes)?;
 
         // Remove snapshots first: one that describes truncated records must not outlive them.
-        self.remove_producers(|offset, _| offset > end)?;
+        self.remove_producer_snapshots(|offset, _| offset > end)?;
         let segments = Arc::make_mut(&mut self.segments);
-        let cut_off = segments.split_off(kept + 1);
-        for segment in cut_off.iter().rev() {
+        let removed = segments.split_off(last_retained + 1);
+        for segment in removed.iter().rev() {
             segment.remove_files(&self.env)?;
         }
         let active = Arc::clone(self.active());
@@ -93,8 +93,8 @@ impl Log {
         self.unsynced
             .retain(|(segment, _)| segment.base_offset() < end);
         self.unsynced_entry = None;
-        for taken in &mut self.sync_jobs {
-            taken.is_cut = true;
+        for job in &mut self.sync_jobs {
+            job.is_stale = true;
         }
         active.set_end(end, position);
         active.set_index(None);
@@ -105,37 +105,37 @@ impl Log {
         }
         self.shared.clip_damage(self.local_start, end);
         if let Some(write) = self.append_times.truncate(end) {
-            self.write_append_mark(write);
+            self.write_append_marker(write);
         }
         self.restore_producers()
     }
 
     /// Returns the batch boundary at or below `end`.
     fn boundary(&self, end: Offset) -> Result<Boundary, LogError> {
-        let later = self
+        let next_index = self
             .segments
             .partition_point(|segment| segment.base_offset() <= end);
-        let at = later.saturating_sub(1);
+        let at = next_index.saturating_sub(1);
         let segment = self
             .segments
             .get(at)
             .expect("the local start is in a segment");
-        let place = segment.locate(&self.env, &self.epochs, end)?;
+        let start = segment.locate(&self.env, &self.epochs, end)?;
         let reader = self.reader(segment)?.chunk_bytes(SCAN_CHUNK_BYTES);
-        let context = Context {
+        let context = BatchContext {
             epochs: Some(&self.epochs),
             end_max: segment.end_offset(),
         };
-        let mut walk = Walk::new(reader, context, place.position, place.offset);
+        let mut scanner = BatchScanner::new(reader, context, start.position, start.offset);
         loop {
-            let (position, offset) = (walk.position, walk.offset);
-            let passes = match walk.step()? {
-                Step::Batch(..) => walk.offset > end,
+            let (position, offset) = (scanner.position, scanner.offset);
+            let is_past_end = match scanner.step()? {
+                Step::Batch(..) => scanner.offset > end,
                 // A damaged range that extends beyond `end` is removed whole, like a batch.
-                Step::Invalid => walk.resync()?.is_none() || walk.offset > end,
+                Step::Invalid => scanner.resync()?.is_none() || scanner.offset > end,
                 Step::End => true,
             };
-            if passes {
+            if is_past_end {
                 return Ok(Boundary {
                     segment: at,
                     position,
@@ -161,7 +161,7 @@ impl Log {
             .disk
             .list(&dir)
             .map_err(LogError::io("list", &dir))?;
-        let snapshots = files::Names::of(names).producers;
+        let snapshots = files::PartitionFiles::from_listing(names).producers;
         let replay = Replay {
             env: &self.env,
             key: self.key,

@@ -4,13 +4,13 @@ use crate::append_times::AppendTimes;
 use crate::config::PartitionKey;
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
-use crate::files::{self, Names, PRODUCERS};
-use crate::limits::{BATCH_BYTES_MAX, READ_NOW_BYTES_MAX, SCAN_CHUNK_BYTES};
+use crate::files::{self, PRODUCERS, PartitionFiles};
+use crate::limits::{BATCH_BYTES_MAX, READ_NOWAIT_BYTES_MAX, SCAN_CHUNK_BYTES};
 use crate::log::Log;
 use crate::planted::{self, Bug};
 use crate::producers::Producers;
-use crate::scan::{ChunkReader, Context, Step, Walk};
-use crate::segment::{Place, Segment};
+use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
+use crate::segment::{IndexPosition, Segment};
 use crate::shared::Shared;
 use crate::{DiskFile, LogError};
 use bytes::Bytes;
@@ -122,14 +122,16 @@ impl LogView {
     }
 
     /// Non-blocking read from the page cache, for threads that must not wait. Returns `None` if the
-    /// read needs the disk, if `from` is not within the last [`READ_NOW_BYTES_MAX`] bytes, or on
+    /// read needs the disk, if `from` is not within the last [`READ_NOWAIT_BYTES_MAX`] bytes, or on
     /// any error. The caller then falls back to [`LogView::read`].
-    pub fn read_now(&self, from: Offset, limit: Offset, bytes_max: usize) -> Option<ReadSlice> {
+    pub fn read_nowait(&self, from: Offset, limit: Offset, bytes_max: usize) -> Option<ReadSlice> {
         let view = &*self.0;
         if from < view.local_start || from >= limit.min(view.end) {
             return None;
         }
-        view.part_of(from).ok()?.read_now(from, limit, bytes_max)
+        view.segment_view_for(from)
+            .ok()?
+            .read_nowait(from, limit, bytes_max)
     }
 
     /// Like [`LogView::read`], for uploading a sealed segment. `from` may be below the log start
@@ -160,16 +162,17 @@ impl LogView {
         self.0.append_times.latest_below(end)
     }
 
-    /// Returns the producer state at the copy start, for [`Log::begin_anew`]. Empty if there is no
+    /// Returns the producer state at the copy start, for [`Log::reset_to`]. Empty if there is no
     /// snapshot. Blocking.
     pub fn copy_producers(&self) -> Result<Vec<u8>, LogError> {
         let (disk, key, start) = (&*self.0.env.disk, self.0.key, self.copy_start());
         let dir = files::partition_dir(key);
-        let names = Names::of(disk.list(&dir).map_err(LogError::io("list", &dir))?);
+        let names =
+            PartitionFiles::from_listing(disk.list(&dir).map_err(LogError::io("list", &dir))?);
         // Only the newest snapshots are kept. Any producer evicted from a later snapshot would be
         // evicted from the copy by then too.
         for at in names.producers.into_iter().filter(|at| *at >= start) {
-            let bytes = files::read_small(disk, &files::at_offset(key, at, PRODUCERS))?;
+            let bytes = files::read_small(disk, &files::offset_path(key, at, PRODUCERS))?;
             if let Some(producers) = bytes.and_then(|bytes| Producers::decode(&bytes)) {
                 return Ok(producers.before(start).encode());
             }
@@ -213,12 +216,12 @@ impl LogView {
 
     /// Returns the maximum timestamp of the batch that contains `offset`, according to its header.
     /// Returns `None` if the batch is not local or is unreadable. Blocking.
-    pub fn time_of(&self, offset: Offset) -> Option<i64> {
+    pub fn batch_timestamp(&self, offset: Offset) -> Option<i64> {
         let view = &*self.0;
         if offset < view.local_start || offset >= view.end {
             return None;
         }
-        view.part_of(offset).ok()?.time_of(offset)
+        view.segment_view_for(offset).ok()?.batch_timestamp(offset)
     }
 
     /// Returns the offset and timestamp of the first record between the local start and `limit`
@@ -234,16 +237,18 @@ impl LogView {
     ) -> Result<Option<(Offset, i64)>, LogError> {
         let view = &*self.0;
         for at in 0..view.segments.len() {
-            let Some(part) = view.part(at) else { break };
-            if part.end <= view.local_start {
+            let Some(segment_view) = view.segment_view(at) else {
+                break;
+            };
+            if segment_view.end <= view.local_start {
                 continue;
             }
-            if part.segment.base_offset() >= limit {
+            if segment_view.segment.base_offset() >= limit {
                 break;
             }
-            let found = part.find_time(timestamp_ms, limit, decoded_bytes_max);
-            let first = part.segment.base_offset().max(view.local_start);
-            let found = found.map_err(|error| view.explain(error, first))?;
+            let found = segment_view.find_time(timestamp_ms, limit, decoded_bytes_max);
+            let first = segment_view.segment.base_offset().max(view.local_start);
+            let found = found.map_err(|error| view.classify_error(error, first))?;
             if found.is_some() {
                 return Ok(found);
             }
@@ -255,23 +260,23 @@ impl LogView {
 impl Snapshot {
     fn read(&self, from: Offset, limit: Offset, bytes_max: usize) -> Result<ReadSlice, LogError> {
         let read = self
-            .part_of(from)
-            .and_then(|part| part.read(from, limit, bytes_max));
-        read.map_err(|error| self.explain(error, from))
+            .segment_view_for(from)
+            .and_then(|segment_view| segment_view.read(from, limit, bytes_max));
+        read.map_err(|error| self.classify_error(error, from))
     }
 
-    fn out_of_range(&self, asked: Offset) -> LogError {
+    fn out_of_range(&self, requested: Offset) -> LogError {
         LogError::OutOfRange {
-            asked,
-            start: self.log_start.max(self.shared.durable().log),
+            requested,
+            start: self.log_start.max(self.shared.durable_starts().log),
             end: self.end,
         }
     }
 
-    fn not_local(&self, asked: Offset) -> LogError {
+    fn not_local(&self, requested: Offset) -> LogError {
         LogError::NotLocal {
-            asked,
-            local_start: self.local_start.max(self.shared.durable().local),
+            requested,
+            local_start: self.local_start.max(self.shared.durable_starts().local),
         }
     }
 
@@ -283,25 +288,25 @@ impl Snapshot {
 
     /// Reclassifies an error: a segment that was deleted or dropped during the read is not data
     /// loss.
-    fn explain(&self, error: LogError, asked: Offset) -> LogError {
-        let is_gone = match &error {
+    fn classify_error(&self, error: LogError, requested: Offset) -> LogError {
+        let is_missing = match &error {
             LogError::DataLoss { .. } => true,
             LogError::Io { source, .. } => source.kind() == io::ErrorKind::NotFound,
             _ => false,
         };
-        let durable = self.shared.durable();
-        match is_gone {
-            true if asked < durable.log => self.out_of_range(asked),
-            true if asked < durable.local => self.not_local(asked),
-            true if self.is_stale() => self.out_of_range(asked),
+        let durable = self.shared.durable_starts();
+        match is_missing {
+            true if requested < durable.log => self.out_of_range(requested),
+            true if requested < durable.local => self.not_local(requested),
+            true if self.is_stale() => self.out_of_range(requested),
             _ => error,
         }
     }
 
-    fn part(&self, at: usize) -> Option<Part<'_>> {
+    fn segment_view(&self, at: usize) -> Option<SegmentView<'_>> {
         let segment = self.segments.get(at)?;
         let is_last = at + 1 == self.segments.len();
-        Some(Part {
+        Some(SegmentView {
             view: self,
             segment,
             end: if is_last {
@@ -317,25 +322,29 @@ impl Snapshot {
         })
     }
 
-    fn part_of(&self, offset: Offset) -> Result<Part<'_>, LogError> {
+    fn segment_view_for(&self, offset: Offset) -> Result<SegmentView<'_>, LogError> {
         if let Some(range) = self.shared.damage_at(offset) {
             return Err(LogError::DataLoss { range });
         }
-        let later = self
+        let next_index = self
             .segments
             .partition_point(|segment| segment.base_offset() <= offset);
-        let part = later.checked_sub(1).and_then(|at| self.part(at));
-        let part = part.ok_or_else(|| self.out_of_range(offset))?;
-        match self.segments.get(later) {
+        let segment_view = next_index
+            .checked_sub(1)
+            .and_then(|at| self.segment_view(at));
+        let segment_view = segment_view.ok_or_else(|| self.out_of_range(offset))?;
+        match self.segments.get(next_index) {
             // The offset is in a gap between two segments, so a segment is missing.
-            Some(next) if part.end <= offset => Err(self.damaged(part.end..next.base_offset())),
-            _ => Ok(part),
+            Some(next) if segment_view.end <= offset => {
+                Err(self.report_damage(segment_view.end..next.base_offset()))
+            }
+            _ => Ok(segment_view),
         }
     }
 
     /// Records a damaged range and returns its error. Offsets below the local start are not a loss.
-    fn damaged(&self, range: Range<Offset>) -> LogError {
-        let local_start = self.local_start.max(self.shared.durable().local);
+    fn report_damage(&self, range: Range<Offset>) -> LogError {
+        let local_start = self.local_start.max(self.shared.durable_starts().local);
         let range = range.start.max(local_start)..range.end;
         if range.start < range.end && !self.is_stale() {
             self.shared.add_damage(range.clone());
@@ -345,16 +354,16 @@ impl Snapshot {
 }
 
 /// One segment, limited to the extent of the view.
-struct Part<'a> {
+struct SegmentView<'a> {
     view: &'a Snapshot,
     segment: &'a Segment,
     end: Offset,
     size_bytes: u64,
 }
 
-impl<'a> Part<'a> {
-    fn context(&self) -> Context<'a> {
-        Context {
+impl<'a> SegmentView<'a> {
+    fn context(&self) -> BatchContext<'a> {
+        BatchContext {
             epochs: Some(&self.view.epochs),
             end_max: self.end,
         }
@@ -362,9 +371,9 @@ impl<'a> Part<'a> {
 
     fn file(&self) -> Result<Arc<dyn DiskFile>, LogError> {
         match self.segment.open(&self.view.env) {
-            Err(LogError::Io { source, .. }) if self.is_lost(&source) => {
-                Err(self.view.damaged(self.segment.base_offset()..self.end))
-            }
+            Err(LogError::Io { source, .. }) if self.is_lost(&source) => Err(self
+                .view
+                .report_damage(self.segment.base_offset()..self.end)),
             opened => opened,
         }
     }
@@ -377,7 +386,7 @@ impl<'a> Part<'a> {
     /// Returns whether the file is missing although the log did not delete it.
     fn is_lost(&self, error: &io::Error) -> bool {
         error.kind() == io::ErrorKind::NotFound
-            && self.end > self.view.shared.durable().local
+            && self.end > self.view.shared.durable_starts().local
             && !self.view.is_stale()
     }
 
@@ -385,43 +394,45 @@ impl<'a> Part<'a> {
         let (view, segment) = (self.view, self.segment);
         // Open the file first, so that a missing segment does not trigger an index rebuild.
         let file = self.file()?;
-        let place = segment.locate(&view.env, &view.epochs, from)?;
-        let next = place
+        let start = segment.locate(&view.env, &view.epochs, from)?;
+        let next = start
             .next_position
-            .unwrap_or(place.position + READ_AHEAD_BYTES);
-        let ahead = next.saturating_sub(place.position) as usize;
-        let chunk_bytes = ahead.saturating_add(bytes_max).min(READ_BYTES_MAX);
+            .unwrap_or(start.position + READ_AHEAD_BYTES);
+        let read_ahead_bytes = next.saturating_sub(start.position) as usize;
+        let chunk_bytes = read_ahead_bytes
+            .saturating_add(bytes_max)
+            .min(READ_BYTES_MAX);
         let mut reader = self.reader(&file, chunk_bytes);
-        if let Some(first) = self.skip_to(&mut reader, place, from)?
+        if let Some(first) = self.skip_to(&mut reader, start, from)?
             && let Some(slice) = self.collect(&mut reader, first, limit, bytes_max)?
         {
             return Ok(slice);
         }
-        let first = self.search(&file, place, from)?;
+        let first = self.search(&file, start, from)?;
         let slice = self.collect(&mut reader, first, limit, bytes_max)?;
-        let damage = || view.damaged(first.1..self.end);
+        let damage = || view.report_damage(first.1..self.end);
         slice.ok_or_else(damage)
     }
 
-    fn read_now(&self, from: Offset, limit: Offset, bytes_max: usize) -> Option<ReadSlice> {
-        let place = self.segment.locate_in_memory(from)?;
-        if self.size_bytes.saturating_sub(place.position) > READ_NOW_BYTES_MAX as u64 {
+    fn read_nowait(&self, from: Offset, limit: Offset, bytes_max: usize) -> Option<ReadSlice> {
+        let start = self.segment.locate_in_memory(from)?;
+        if self.size_bytes.saturating_sub(start.position) > READ_NOWAIT_BYTES_MAX as u64 {
             return None;
         }
         let file = self.view.env.files.get_open(&self.segment.log_path())?;
-        let mut reader = self.reader(&file, READ_NOW_BYTES_MAX).memory_only();
-        let first = self.skip_to(&mut reader, place, from).ok()??;
+        let mut reader = self.reader(&file, READ_NOWAIT_BYTES_MAX).cache_only();
+        let first = self.skip_to(&mut reader, start, from).ok()??;
         let mut slice = self.collect(&mut reader, first, limit, bytes_max).ok()??;
         // Copy, so that the slice does not keep the whole chunk in memory.
         slice.bytes = Bytes::copy_from_slice(&slice.bytes);
         Some(slice)
     }
 
-    fn time_of(&self, offset: Offset) -> Option<i64> {
+    fn batch_timestamp(&self, offset: Offset) -> Option<i64> {
         let (view, file) = (self.view, self.file().ok()?);
-        let place = self.segment.locate(&view.env, &view.epochs, offset).ok()?;
+        let start = self.segment.locate(&view.env, &view.epochs, offset).ok()?;
         let mut reader = self.reader(&file, READ_AHEAD_BYTES as usize);
-        let (position, base_offset) = self.skip_to(&mut reader, place, offset).ok()??;
+        let (position, base_offset) = self.skip_to(&mut reader, start, offset).ok()??;
         let bytes = reader.get(position, BatchHeader::SIZE_BYTES).ok()?;
         let header = self.context().header(&bytes, base_offset, true)?;
         Some(header.max_timestamp_ms.max(header.base_timestamp_ms))
@@ -432,10 +443,10 @@ impl<'a> Part<'a> {
     fn skip_to(
         &self,
         reader: &mut ChunkReader,
-        place: Place,
+        start: IndexPosition,
         from: Offset,
     ) -> Result<Option<(u64, Offset)>, LogError> {
-        let (mut position, mut offset) = (place.position, place.offset);
+        let (mut position, mut offset) = (start.position, start.offset);
         while offset <= from {
             let bytes = reader.get(position, BatchHeader::SIZE_BYTES)?;
             let Some(header) = self.context().header(&bytes, offset, true) else {
@@ -465,17 +476,17 @@ impl<'a> Part<'a> {
         };
         let bytes_max = bytes_max.min(BATCH_BYTES_MAX);
         let bytes = reader.get(position, header.size_bytes.max(bytes_max))?;
-        let mut taken = 0;
-        while offset < limit && taken < bytes.len() {
-            let rest = bytes.slice(taken..);
+        let mut valid_bytes = 0;
+        while offset < limit && valid_bytes < bytes.len() {
+            let rest = bytes.slice(valid_bytes..);
             let Some(batch) = self.context().batch(&rest, offset) else {
                 break;
             };
-            taken += batch.header().size_bytes;
+            valid_bytes += batch.header().size_bytes;
             offset = batch.header().end_offset();
         }
-        Ok((taken > 0).then(|| ReadSlice {
-            bytes: bytes.slice(..taken),
+        Ok((valid_bytes > 0).then(|| ReadSlice {
+            bytes: bytes.slice(..valid_bytes),
             next_offset: offset,
         }))
     }
@@ -484,56 +495,60 @@ impl<'a> Part<'a> {
     fn search(
         &self,
         file: &Arc<dyn DiskFile>,
-        place: Place,
+        start: IndexPosition,
         from: Offset,
     ) -> Result<(u64, Offset), LogError> {
-        let mut walk = self.walk(file, place)?;
+        let mut scanner = self.scanner_at(file, start)?;
         loop {
-            match self.sound_step(&mut walk)? {
-                Sound::Batch(position, batch) if batch.header().end_offset() > from => {
+            match self.next_item(&mut scanner)? {
+                ScanItem::Batch(position, batch) if batch.header().end_offset() > from => {
                     return Ok((position, batch.header().base_offset));
                 }
-                Sound::Damage(range) if range.end > from => {
-                    return Err(self.view.damaged(range));
+                ScanItem::Damage(range) if range.end > from => {
+                    return Err(self.view.report_damage(range));
                 }
-                Sound::End => return Err(self.view.damaged(from..self.end)),
-                Sound::Batch(..) | Sound::Damage(_) => {}
+                ScanItem::End => return Err(self.view.report_damage(from..self.end)),
+                ScanItem::Batch(..) | ScanItem::Damage(_) => {}
             }
         }
     }
 
     /// Returns a scanner at the indexed position. If neither a valid batch nor known damage is
     /// there, starts at the segment's start instead: an index is never trusted over the log.
-    fn walk(&self, file: &Arc<dyn DiskFile>, place: Place) -> Result<Walk<'a>, LogError> {
-        let walk = |place: Place| {
+    fn scanner_at(
+        &self,
+        file: &Arc<dyn DiskFile>,
+        start: IndexPosition,
+    ) -> Result<BatchScanner<'a>, LogError> {
+        let scanner = |start: IndexPosition| {
             let reader = self.reader(file, SCAN_CHUNK_BYTES);
-            Walk::new(reader, self.context(), place.position, place.offset)
+            BatchScanner::new(reader, self.context(), start.position, start.offset)
         };
-        let is_sound = matches!(walk(place).step()?, Step::Batch(..));
-        if is_sound || self.view.shared.damage_at(place.offset).is_some() {
-            return Ok(walk(place));
+        let is_valid = matches!(scanner(start).step()?, Step::Batch(..));
+        if is_valid || self.view.shared.damage_at(start.offset).is_some() {
+            return Ok(scanner(start));
         }
-        Ok(walk(self.segment.beginning()))
+        Ok(scanner(self.segment.start_position()))
     }
 
-    fn sound_step(&self, walk: &mut Walk<'_>) -> Result<Sound, LogError> {
-        let begin = walk.offset;
-        match walk.step()? {
-            Step::Batch(position, batch) => return Ok(Sound::Batch(position, batch)),
-            Step::End if begin >= self.end => return Ok(Sound::End),
+    fn next_item(&self, scanner: &mut BatchScanner<'_>) -> Result<ScanItem, LogError> {
+        let start_offset = scanner.offset;
+        match scanner.step()? {
+            Step::Batch(position, batch) => return Ok(ScanItem::Batch(position, batch)),
+            Step::End if start_offset >= self.end => return Ok(ScanItem::End),
             Step::End | Step::Invalid => {}
         }
-        let range = match walk.resync()? {
+        let range = match scanner.resync()? {
             Some(offsets) => offsets,
             None => {
-                walk.position = self.size_bytes;
-                walk.offset = self.end;
-                begin..self.end
+                scanner.position = self.size_bytes;
+                scanner.offset = self.end;
+                start_offset..self.end
             }
         };
         // Called only to record the range.
-        let _ = self.view.damaged(range.clone());
-        Ok(Sound::Damage(range))
+        let _ = self.view.report_damage(range.clone());
+        Ok(ScanItem::Damage(range))
     }
 
     fn find_time(
@@ -546,15 +561,15 @@ impl<'a> Part<'a> {
         let located = self
             .segment
             .locate_time(&view.env, &view.epochs, timestamp_ms)?;
-        let Some(place) = located else {
+        let Some(start) = located else {
             return Ok(None);
         };
-        let mut walk = self.walk(&self.file()?, place)?;
+        let mut scanner = self.scanner_at(&self.file()?, start)?;
         loop {
-            let batch = match self.sound_step(&mut walk)? {
-                Sound::Batch(_, batch) => batch,
-                Sound::Damage(_) => continue,
-                Sound::End => return Ok(None),
+            let batch = match self.next_item(&mut scanner)? {
+                ScanItem::Batch(_, batch) => batch,
+                ScanItem::Damage(_) => continue,
+                ScanItem::End => return Ok(None),
             };
             if batch.header().base_offset >= limit {
                 return Ok(None);
@@ -567,7 +582,7 @@ impl<'a> Part<'a> {
     }
 }
 
-enum Sound {
+enum ScanItem {
     Batch(u64, Batch),
     Damage(Range<Offset>),
     End,

@@ -147,7 +147,7 @@ fn look(
             let lag = offsets.end.get().saturating_sub(next.get());
             let since_ms = shown
                 .filter(|_| lag > 0)
-                .and_then(|shown| shown.view.time_of(next));
+                .and_then(|shown| shown.view.batch_timestamp(next));
             let name = GroupTopic {
                 namespace: key.namespace().to_owned(),
                 group: key.name().to_owned(),

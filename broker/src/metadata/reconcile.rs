@@ -14,7 +14,7 @@ use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::metadata::{Command, EffectiveConfig, Image, KAFKA_LEVEL, Partition, Topic};
 use headwater_core::replica::{Input, ReplicaConfig};
 use headwater_core::role::Role;
-use headwater_log::limits::{PRODUCERS_KEPT, PRODUCERS_MAX};
+use headwater_log::limits::{PRODUCERS_MAX, PRODUCERS_RETAINED_MIN};
 use headwater_log::{LogConfig, LogError, PartitionKey, RecoveryReport, Trash};
 use headwater_record::Offset;
 use tokio::sync::mpsc::WeakUnboundedSender;
@@ -301,7 +301,7 @@ impl Reconciler {
                 // Older followers would evict active producers.
                 producers_max: match self.image.feature_level() >= KAFKA_LEVEL {
                     true => PRODUCERS_MAX,
-                    false => PRODUCERS_KEPT,
+                    false => PRODUCERS_RETAINED_MIN,
                 },
             },
         }
@@ -328,7 +328,11 @@ impl Reconciler {
         for range in &report.damaged {
             self.findings.add(Finding::damage(topic, partition, range));
         }
-        if let Some(cut) = report.cut.as_ref().filter(|cut| cut.nonzero_bytes > 0) {
+        if let Some(cut) = report
+            .truncation
+            .as_ref()
+            .filter(|cut| cut.nonzero_bytes > 0)
+        {
             let cut = format!(
                 "{} bytes after offset {} were not a complete batch and were truncated",
                 cut.bytes, cut.offset

@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_core::reason::Reason;
-use headwater_log::{Cut, RecoveryReport};
+use headwater_log::{RecoveryReport, TailTruncation};
 use headwater_record::Offset;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
@@ -69,7 +69,7 @@ fn what_is_observed_is_in_the_text_with_its_unit() {
     metrics.deleted_bytes.inc_by(2_048);
     let report = RecoveryReport {
         scanned_bytes: 70,
-        cut: Some(Cut {
+        truncation: Some(TailTruncation {
             offset: Offset::new(9),
             bytes: 30,
             nonzero_bytes: 4,

@@ -223,7 +223,7 @@ impl PartitionRef {
                     from,
                     limit,
                 };
-                tails.get(name, bytes_max, || view.read_now(from, limit, bytes_max))?
+                tails.get(name, bytes_max, || view.read_nowait(from, limit, bytes_max))?
             }
         };
         Some((slice, bounds))
@@ -231,7 +231,11 @@ impl PartitionRef {
 
     fn read_error(&self, source: LogError, bounds: Bounds) -> BrokerError {
         match source {
-            LogError::OutOfRange { asked, start, .. } => BrokerError::OffsetOutOfRange {
+            LogError::OutOfRange {
+                requested: asked,
+                start,
+                ..
+            } => BrokerError::OffsetOutOfRange {
                 topic: self.topic.to_string(),
                 partition: self.partition,
                 asked: asked.to_i64(),

@@ -13,7 +13,7 @@ use headwater_core::ids::{BrokerId, IncarnationId, TopicId};
 use headwater_core::metadata::{Command, Identity, Image, TIER_LEVEL};
 use headwater_log::{
     Disk, DiskGuard, FileCache, Journal, JournalLimits, JournalReport, LogEnv, MarkStore,
-    TopicFate, Trash, is_full, quarantined,
+    TopicDisposition, Trash, is_full, quarantined,
 };
 use rustix::process::{Resource, getrlimit, setrlimit};
 use uuid::Uuid;
@@ -174,7 +174,7 @@ fn open_all(
     let space = space.with_context(|| format!("measuring the disk of {data_dir}"))?;
     let guard_limits = settings.disk_guard.limits(space.total_bytes);
     let mut guard = DiskGuard::open(disk.clone(), guard_limits)?;
-    guard.make_room()?;
+    guard.release_reserve_if_low()?;
     identity.check_journal()?;
     let found = identity.opened().clone();
     let clock = Clock::start(found.last_wall_ms);
@@ -236,9 +236,9 @@ fn open_all(
     let storage = Storage::new(log.clone(), guard, guard_limits);
     storage.check_space()?;
     let fate = |topic| match TopicId(topic) {
-        topic if image.topic_by_id(topic).is_some() => TopicFate::Keep,
-        topic if image.tombstones().any(|(id, _)| id == topic) => TopicFate::Delete,
-        _ => TopicFate::Unknown,
+        topic if image.topic_by_id(topic).is_some() => TopicDisposition::Keep,
+        topic if image.tombstones().any(|(id, _)| id == topic) => TopicDisposition::Delete,
+        _ => TopicDisposition::Unknown,
     };
     let (mut trash, _) = Trash::open(log.clone(), fate)?;
     let unconfirmed = image.tombstones();
@@ -288,7 +288,7 @@ fn open_all(
     // Keep the marks unsettled for a partition that could not be opened: it must still learn that
     // its mark may be lost.
     if reconciler.unopened.is_empty() {
-        marks.settle()?;
+        marks.clear_unreadable()?;
     }
     // The previous run's state may be cleared only now that it has been acted on.
     identity.confirm(incarnation, broker_id)?;

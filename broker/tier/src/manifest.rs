@@ -204,7 +204,7 @@ impl Manifest {
         self.end = self.end.max(self.start);
         self.pages.retain(|page| page.end > self.start);
         self.entries.retain(|entry| entry.end > self.start);
-        self.epochs.forget_below(self.start);
+        self.epochs.remove_below(self.start);
     }
 
     /// Returns the location of `offset`, or `None` outside `start..end`.

@@ -255,7 +255,7 @@ mod tests {
             base_offset: Offset::new(100),
             end_offset: Offset::new(200),
             leader_epoch: LeaderEpoch(3),
-            epochs: Epochs::checked(&[(LeaderEpoch(2), Offset::new(90))]).unwrap(),
+            epochs: Epochs::from_entries(&[(LeaderEpoch(2), Offset::new(90))]).unwrap(),
             index: vec![place(20, 500, 7), place(60, 900, 9)],
             max_timestamp_ms: 11,
             append_marks: vec![(Offset::new(100), 5)],

@@ -474,7 +474,7 @@ impl Partition {
                 // Drop all uploads. If the head differs from the expected one, finished uploads may
                 // not continue it, and those in flight would follow a gap.
                 self.uploads.retain(|_, upload| {
-                    planted::instead(Bug::RefusedLeavesGap, false, upload.done.is_none())
+                    planted::instead(Bug::RejectedLeavesGap, false, upload.done.is_none())
                 });
                 let failure = Failure {
                     reason: reason.to_owned(),

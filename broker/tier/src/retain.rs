@@ -137,7 +137,7 @@ fn take(pieces: &[Piece], total_bytes: u64, job: &RetainJob) -> (Option<Offset>,
             .retention
             .bytes
             .is_some_and(|kept| left_bytes.saturating_sub(piece.bytes) >= kept);
-        let expired = job.now.is_past(piece.latest_append_ms, job.retention.ms);
+        let expired = job.now.is_expired(piece.latest_append_ms, job.retention.ms);
         if !(surplus || expired) || piece.end > job.committed {
             break;
         }

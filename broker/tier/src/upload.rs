@@ -72,7 +72,7 @@ impl Tier {
             job.upload,
         );
         let context = source.context().await?;
-        let epochs = Epochs::checked(&context.epochs).unwrap_or_default();
+        let epochs = Epochs::from_entries(&context.epochs).unwrap_or_default();
         let mut writer = self.store().create(&object).await?;
         let mut crc = 0;
         let mut segment_bytes = 0;
@@ -107,7 +107,7 @@ impl Tier {
             epochs: epochs.clone(),
             index,
             max_timestamp_ms,
-            append_marks: context.append_marks,
+            append_marks: context.append_markers,
             latest_append_ms: context.latest_append_ms,
             producers: context.producers,
         };

@@ -31,7 +31,8 @@ pub(crate) fn read_epochs(epochs: &[Epoch]) -> Result<Epochs, String> {
         .iter()
         .map(pair)
         .collect::<Result<Vec<_>, String>>()?;
-    Epochs::checked(&pairs).ok_or_else(|| "has epochs that are not strictly increasing".to_owned())
+    Epochs::from_entries(&pairs)
+        .ok_or_else(|| "has epochs that are not strictly increasing".to_owned())
 }
 
 /// Reads an id.

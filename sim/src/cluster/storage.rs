@@ -10,7 +10,7 @@ use headwater_core::role::Role;
 use headwater_log::limits::PRODUCERS_MAX;
 use headwater_log::{
     Disk, FileCache, Journal, JournalLimits, Log, LogConfig, LogEnv, MarkStore, PartitionKey,
-    TopicFate, Trash,
+    TopicDisposition, Trash,
 };
 use headwater_record::{Batch, Offset};
 use uuid::Uuid;
@@ -106,9 +106,9 @@ impl Storage {
             files: Arc::new(FileCache::new(16)),
         };
         let fate = |topic| match TopicId(topic) {
-            topic if image.topic_by_id(topic).is_some() => TopicFate::Keep,
-            topic if image.tombstones().any(|(id, _)| id == topic) => TopicFate::Delete,
-            _ => TopicFate::Unknown,
+            topic if image.topic_by_id(topic).is_some() => TopicDisposition::Keep,
+            topic if image.tombstones().any(|(id, _)| id == topic) => TopicDisposition::Delete,
+            _ => TopicDisposition::Unknown,
         };
         // A removed replica of a topic that was deleted since is set aside.
         let (trash, unknown) = Trash::open(env.clone(), fate).expect("topics can be listed");
@@ -242,7 +242,11 @@ impl Simulation {
             let role = Role::of(image, &topic.partitions[key.index as usize], id);
             storage.slots.insert(key, Slot::new(log, config, role));
         }
-        storage.env.marks.settle().expect("the disk is well");
+        storage
+            .env
+            .marks
+            .clear_unreadable()
+            .expect("the disk is well");
         process.open = Some((epoch, storage));
         let confirmed = process.identity.confirm(process.incarnation, id);
         confirmed.expect("the disk is well");

@@ -4,7 +4,7 @@ use headwater_log::planted::Bug;
 
 /// Every bug, with its command-line name.
 pub const BUGS: &[(&str, Bug)] = &[
-    ("group-answer-uncommitted", Bug::GroupAnswerUncommitted),
+    ("group-answer-uncommitted", Bug::GroupResponseUncommitted),
     ("group-any-connection", Bug::GroupAnyConnection),
     ("group-grant-unreleased", Bug::GroupGrantUnreleased),
     ("group-release-unconfirmed", Bug::GroupReleaseUnconfirmed),

@@ -72,7 +72,8 @@ impl Outbox {
 
     /// Releases `output` once the high watermark reaches `offset`.
     pub(super) fn after(&mut self, offset: Offset, output: Output) {
-        if offset <= self.committed || planted::instead(Bug::GroupAnswerUncommitted, false, true) {
+        if offset <= self.committed || planted::instead(Bug::GroupResponseUncommitted, false, true)
+        {
             self.ready.push(output);
         } else {
             self.held.entry(offset).or_default().push(output);

@@ -1,6 +1,6 @@
 //! Inputs, outputs and errors of a replica.
 
-use headwater_log::{Appended, EpochJob, LogError, Now, StartJob};
+use headwater_log::{AppendedBatch, EpochJob, LogError, Now, StartJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::fetch::{Diverged, Fetch, Records};
@@ -209,7 +209,7 @@ pub enum Output {
 pub enum Outcome {
     /// The batch is stored.
     Appended {
-        appended: Appended,
+        appended: AppendedBatch,
         /// Whether the batch was a retry of one already stored.
         duplicate: bool,
     },

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use headwater_log::{Appended, Log, LogError, Now, SyncJob};
+use headwater_log::{AppendedBatch, Log, LogError, Now, SyncJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::ReplicaConfig;
@@ -103,7 +103,7 @@ impl LocalLog {
         batch: &Batch,
         epoch: LeaderEpoch,
         now: Now,
-    ) -> Result<Appended, LogError> {
+    ) -> Result<AppendedBatch, LogError> {
         let appended = self.log.append(batch, epoch, now)?;
         self.unsynced_since_ms.get_or_insert(now.monotonic_ms);
         Ok(appended)
@@ -200,7 +200,7 @@ impl LocalLog {
         }
         match local_start == self.log.end() {
             true => self.log.drop_all(log_start, producers)?,
-            false => self.log.begin_anew(log_start, local_start, producers)?,
+            false => self.log.reset_to(log_start, local_start, producers)?,
         }
         // A leader only discards committed records.
         self.commit(local_start);
@@ -244,7 +244,7 @@ impl LocalLog {
 
     /// An earlier process may have stopped between moving the start and unlinking the segments.
     pub(super) fn reclaim_leftovers(&self, outputs: &mut Vec<Output>) {
-        if self.log.waits_for_reclaim() {
+        if self.log.has_reclaimable_segment() {
             outputs.push(Output::NeedReclaim);
         }
     }

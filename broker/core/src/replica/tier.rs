@@ -158,7 +158,7 @@ impl LocalLog {
         };
         let uploadable_end = self.uploadable_end();
         let tiered_end = planted::instead(Bug::DropBeforeHead, self.tiered_end(), uploadable_end);
-        let Some(to) = self.log.local_plan(context.now, tiered_end, keep) else {
+        let Some(to) = self.log.plan_local_retention(context.now, tiered_end, keep) else {
             return;
         };
         assert!(

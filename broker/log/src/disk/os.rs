@@ -32,7 +32,7 @@ impl OsDisk {
     /// Opens a data directory, creating it if absent. Fails with `ResourceBusy` if another process
     /// has it open.
     pub fn open(root: &Path) -> io::Result<OsDisk> {
-        let root = make_root(root)?;
+        let root = create_root(root)?;
         let lock = open_file(&root.join(LOCK_FILE), true)?;
         match retry_on_intr(|| rustix::fs::flock(&lock, FlockOperation::NonBlockingLockExclusive)) {
             Ok(()) => Ok(OsDisk {
@@ -55,12 +55,12 @@ impl OsDisk {
     /// conflicts by using unique names.
     pub fn open_shared(root: &Path) -> io::Result<OsDisk> {
         Ok(OsDisk {
-            root: make_root(root)?,
+            root: create_root(root)?,
             lock: None,
         })
     }
 
-    fn at(&self, path: &Path) -> io::Result<PathBuf> {
+    fn resolve(&self, path: &Path) -> io::Result<PathBuf> {
         check_path(path)?;
         Ok(self.root.join(path))
     }
@@ -76,12 +76,12 @@ impl Drop for OsDisk {
 }
 
 /// Durably creates the directory if absent and returns its absolute path.
-fn make_root(root: &Path) -> io::Result<PathBuf> {
+fn create_root(root: &Path) -> io::Result<PathBuf> {
     let root = std::path::absolute(root)?;
-    let made = root.ancestors().take_while(|dir| !dir.exists()).count();
+    let missing_count = root.ancestors().take_while(|dir| !dir.exists()).count();
     std::fs::create_dir_all(&root)?;
     // A new directory becomes durable when its parent is synced.
-    for parent in root.ancestors().skip(1).take(made) {
+    for parent in root.ancestors().skip(1).take(missing_count) {
         File::open(parent)?.sync_all()?;
     }
     Ok(root)
@@ -104,18 +104,18 @@ fn open_file(path: &Path, create: bool) -> io::Result<File> {
 impl Disk for OsDisk {
     fn open(&self, path: &Path, create: bool) -> io::Result<Arc<dyn DiskFile>> {
         Ok(Arc::new(OsFile {
-            file: open_file(&self.at(path)?, create)?,
+            file: open_file(&self.resolve(path)?, create)?,
             sync_has_failed: Mutex::new(false),
         }))
     }
 
     fn exists(&self, path: &Path) -> io::Result<bool> {
-        self.at(path)?.try_exists()
+        self.resolve(path)?.try_exists()
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<(String, bool)>> {
         let mut names = Vec::new();
-        for entry in std::fs::read_dir(self.at(dir)?)? {
+        for entry in std::fs::read_dir(self.resolve(dir)?)? {
             let entry = entry?;
             // Our names are all ASCII, so a lossy conversion only affects foreign files, which just
             // need to be listed.
@@ -127,28 +127,28 @@ impl Disk for OsDisk {
     }
 
     fn create_dir_all(&self, dir: &Path) -> io::Result<()> {
-        std::fs::create_dir_all(self.at(dir)?)
+        std::fs::create_dir_all(self.resolve(dir)?)
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        std::fs::rename(self.at(from)?, self.at(to)?)
+        std::fs::rename(self.resolve(from)?, self.resolve(to)?)
     }
 
     fn link(&self, from: &Path, to: &Path) -> io::Result<()> {
-        std::fs::hard_link(self.at(from)?, self.at(to)?)
+        std::fs::hard_link(self.resolve(from)?, self.resolve(to)?)
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
-        std::fs::remove_file(self.at(path)?)
+        std::fs::remove_file(self.resolve(path)?)
     }
 
     fn remove_dir(&self, path: &Path) -> io::Result<()> {
-        std::fs::remove_dir(self.at(path)?)
+        std::fs::remove_dir(self.resolve(path)?)
     }
 
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
-        let path = self.at(dir)?;
+        let path = self.resolve(dir)?;
         let dir = retry_on_intr(|| rustix::fs::open(&path, flags, Mode::empty()))?;
         Ok(rustix::fs::fsync(dir)?)
     }
@@ -232,8 +232,8 @@ impl DiskFile for OsFile {
         // Skip leading empty slices, so that an empty `rest` means everything is written.
         IoSlice::advance_slices(&mut rest, 0);
         while !rest.is_empty() {
-            let now = rest.get(..SLICES_PER_WRITE_MAX).unwrap_or(rest);
-            match retry_on_intr(|| rustix::io::pwritev(&self.file, now, position))? {
+            let chunk = rest.get(..SLICES_PER_WRITE_MAX).unwrap_or(rest);
+            match retry_on_intr(|| rustix::io::pwritev(&self.file, chunk, position))? {
                 0 => return Err(io::ErrorKind::WriteZero.into()),
                 written => {
                     position += written as u64;
@@ -282,17 +282,17 @@ mod tests {
     use std::cell::Cell;
 
     #[test]
-    fn the_operating_system_keeps_the_contract() {
+    fn os_disk_satisfies_the_contract() {
         let dir = tempfile::tempdir().unwrap();
-        let made = Cell::new(0);
+        let created = Cell::new(0);
         suite::run(|| {
-            made.set(made.get() + 1);
-            OsDisk::open(&dir.path().join(format!("data/{}", made.get()))).unwrap()
+            created.set(created.get() + 1);
+            OsDisk::open(&dir.path().join(format!("data/{}", created.get()))).unwrap()
         });
     }
 
     #[test]
-    fn what_was_written_at_once_is_read_from_the_medium_in_parts() {
+    fn uncached_read_of_part_of_a_large_write_evicts_all_of_it() {
         const TMPFS_MAGIC: i64 = 0x0102_1994;
         const MIB: usize = 1 << 20;
         // tmpfs has no backing device, and many systems mount it on /tmp.
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_failed_sync_all_fail() {
+    fn all_syncs_fail_after_a_failed_sync() {
         // A pipe cannot be synced.
         let (reader, _writer) = io::pipe().unwrap();
         let file = OsFile {
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn a_shared_directory_is_made_and_used_by_several_at_once_without_a_file_of_ours() {
+    fn a_shared_directory_is_created_and_opened_concurrently_without_a_lock_file() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("no/tier/yet");
         let first = OsDisk::open_shared(&root).unwrap();
@@ -371,12 +371,12 @@ mod tests {
     }
 
     #[test]
-    fn a_shared_directory_keeps_the_contract() {
+    fn a_shared_directory_satisfies_the_contract() {
         let dir = tempfile::tempdir().unwrap();
-        let made = Cell::new(0);
+        let created = Cell::new(0);
         suite::run(|| {
-            made.set(made.get() + 1);
-            OsDisk::open_shared(&dir.path().join(format!("tier/{}", made.get()))).unwrap()
+            created.set(created.get() + 1);
+            OsDisk::open_shared(&dir.path().join(format!("tier/{}", created.get()))).unwrap()
         });
     }
 }

@@ -41,7 +41,7 @@ struct State {
     capacity_bytes: u64,
     faults: Faults,
     ops: u64,
-    images: Option<Vec<SimDisk>>,
+    snapshots: Option<Vec<SimDisk>>,
 }
 
 impl SimDisk {
@@ -58,7 +58,7 @@ impl SimDisk {
             capacity_bytes,
             faults,
             ops: 0,
-            images: None,
+            snapshots: None,
         };
         SimDisk {
             state: Arc::new(Mutex::new(state)),
@@ -82,14 +82,14 @@ impl SimDisk {
     }
 
     /// Starts recording a snapshot after every mutating call.
-    pub fn keep_images(&self) {
-        self.lock().images = Some(Vec::new());
+    pub fn record_snapshots(&self) {
+        self.lock().snapshots = Some(Vec::new());
     }
 
-    /// Returns the snapshots recorded since `keep_images` or the previous call.
-    pub fn take_images(&self) -> Vec<SimDisk> {
+    /// Returns the snapshots recorded since `record_snapshots` or the previous call.
+    pub fn take_snapshots(&self) -> Vec<SimDisk> {
         self.lock()
-            .images
+            .snapshots
             .as_mut()
             .map(std::mem::take)
             .unwrap_or_default()
@@ -100,8 +100,8 @@ impl SimDisk {
     }
 
     /// Returns how often a fault has triggered. A test whose fault never triggered proves nothing.
-    pub fn struck(&self, fault: FaultId) -> u64 {
-        self.lock().faults.struck(fault)
+    pub fn trigger_count(&self, fault: FaultId) -> u64 {
+        self.lock().faults.trigger_count(fault)
     }
 
     /// Removes all injected faults.
@@ -145,7 +145,7 @@ impl SimDisk {
     /// Truncates or extends a file, in the cache and on the device. Panics if the file does not
     /// exist.
     pub fn truncate(&self, path: &Path, len: u64) {
-        self.lock().existing(path).cut(len);
+        self.lock().existing(path).truncate_durably(len);
     }
 
     /// Creates or replaces a file, and makes it and its directories durable.
@@ -176,30 +176,30 @@ impl SimDisk {
         &self,
         op: SimOp,
         path: &Path,
-        act: impl FnOnce(&mut State) -> io::Result<T>,
+        operation: impl FnOnce(&mut State) -> io::Result<T>,
     ) -> io::Result<T> {
-        self.call_or(op, path, act, |_| {})
+        self.call_with_failure_effect(op, path, operation, |_| {})
     }
 
     /// Like `call`, for an operation that has side effects when it fails.
-    fn call_or<T>(
+    fn call_with_failure_effect<T>(
         &self,
         op: SimOp,
         path: &Path,
-        act: impl FnOnce(&mut State) -> io::Result<T>,
-        fail: impl FnOnce(&mut State),
+        operation: impl FnOnce(&mut State) -> io::Result<T>,
+        on_failure: impl FnOnce(&mut State),
     ) -> io::Result<T> {
         check_path(path)?;
         let mut state = self.lock();
         state.ops += 1;
         let result = match state.faults.check(op, path) {
-            Ok(()) => act(&mut state),
+            Ok(()) => operation(&mut state),
             Err(error) => {
-                fail(&mut state);
+                on_failure(&mut state);
                 Err(error)
             }
         };
-        state.keep_image(op);
+        state.record_snapshot(op);
         result
     }
 }
@@ -210,15 +210,15 @@ impl State {
         SimDisk::with_tree(tree, self.rng.clone(), self.capacity_bytes)
     }
 
-    fn keep_image(&mut self, op: SimOp) {
-        if matches!(op, SimOp::Read | SimOp::Look) || self.images.is_none() {
+    fn record_snapshot(&mut self, op: SimOp) {
+        if matches!(op, SimOp::Read | SimOp::Stat) || self.snapshots.is_none() {
             return;
         }
-        let image = self.snapshot();
-        self.images
+        let snapshot = self.snapshot();
+        self.snapshots
             .as_mut()
             .expect("snapshots are being recorded")
-            .push(image);
+            .push(snapshot);
     }
 
     fn existing(&mut self, path: &Path) -> &mut Content {
@@ -236,7 +236,7 @@ impl State {
     fn write(&mut self, file: NodeId, bytes: &[u8], position: u64) -> io::Result<()> {
         let free_pages = self.free_pages();
         let content = self.tree.content(file);
-        let fitting = content.fitting(position, bytes.len(), free_pages);
+        let fitting = content.fitting_bytes(position, bytes.len(), free_pages);
         content.write(&bytes[..fitting], position);
         if self.rng.below(4) == 0 {
             content.write_back_some(&mut self.rng);
@@ -260,11 +260,11 @@ impl Disk for SimDisk {
     }
 
     fn exists(&self, path: &Path) -> io::Result<bool> {
-        self.call(SimOp::Look, path, |state| state.tree.exists(path))
+        self.call(SimOp::Stat, path, |state| state.tree.exists(path))
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<(String, bool)>> {
-        self.call(SimOp::Look, dir, |state| state.tree.list(dir))
+        self.call(SimOp::Stat, dir, |state| state.tree.list(dir))
     }
 
     fn create_dir_all(&self, dir: &Path) -> io::Result<()> {
@@ -328,7 +328,8 @@ impl DiskFile for SimFile {
     }
 
     fn read_at_medium(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        let read = |state: &mut State| Ok(state.tree.content(self.file).read_medium(buf, position));
+        let read =
+            |state: &mut State| Ok(state.tree.content(self.file).read_uncached(buf, position));
         self.disk.call(SimOp::Read, &self.path, read)
     }
 
@@ -343,7 +344,7 @@ impl DiskFile for SimFile {
                 .write(&bytes[..count], position);
         };
         self.disk
-            .call_or(SimOp::Write, &self.path, write, write_some)
+            .call_with_failure_effect(SimOp::Write, &self.path, write, write_some)
     }
 
     fn sync(&self) -> io::Result<()> {
@@ -354,7 +355,8 @@ impl DiskFile for SimFile {
         let fail = |state: &mut State| {
             state.tree.content(self.file).fail_sync(&mut state.rng);
         };
-        self.disk.call_or(SimOp::Sync, &self.path, sync, fail)
+        self.disk
+            .call_with_failure_effect(SimOp::Sync, &self.path, sync, fail)
     }
 
     fn truncate(&self, len: u64) -> io::Result<()> {
@@ -365,7 +367,7 @@ impl DiskFile for SimFile {
     }
 
     fn len(&self) -> io::Result<u64> {
-        self.disk.call(SimOp::Look, &self.path, |state| {
+        self.disk.call(SimOp::Stat, &self.path, |state| {
             Ok(state.tree.content(self.file).len())
         })
     }

@@ -9,28 +9,28 @@ use std::sync::Arc;
 /// Checks one implementation and panics at the first contract violation. `make` returns a fresh,
 /// empty data directory.
 pub fn run<D: Disk>(make: impl Fn() -> D) {
-    let promises: [fn(&dyn Disk); 18] = [
+    let checks: [fn(&dyn Disk); 18] = [
         an_absent_file_is_not_found,
-        all_slices_are_written_one_behind_the_other,
+        all_slices_are_written_consecutively,
         a_read_is_short_only_at_the_end,
         a_gap_reads_as_zeros,
-        bytes_that_were_cut_never_come_back,
-        allocated_space_reads_as_zeros_and_keeps_what_is_there,
-        a_list_is_sorted_and_tells_directories,
+        truncated_bytes_never_reappear,
+        allocated_space_reads_as_zeros_and_preserves_existing_data,
+        a_listing_is_sorted_and_flags_directories,
         a_rename_replaces_a_file,
-        a_rename_takes_a_directory_with_all_it_holds,
+        a_rename_moves_a_directory_with_its_contents,
         a_link_is_a_second_name_of_the_same_file,
-        a_link_never_takes_a_name_that_is_there,
-        a_file_goes_with_its_last_name,
-        a_removed_file_stays_usable_where_it_is_open,
-        handles_of_one_file_see_each_other,
+        a_link_never_replaces_an_existing_name,
+        a_file_is_deleted_with_its_last_link,
+        a_removed_file_stays_usable_through_open_handles,
+        handles_of_one_file_see_each_others_writes,
         only_an_empty_directory_is_removed,
         directories_and_files_are_not_mistaken_for_each_other,
         a_path_never_leaves_the_data_directory,
-        the_medium_holds_what_was_synced,
+        the_device_holds_synced_data,
     ];
-    for promise in promises {
-        promise(&make());
+    for check in checks {
+        check(&make());
     }
     let space = make().space().expect("space is known");
     assert!(
@@ -80,7 +80,7 @@ fn an_absent_file_is_not_found(disk: &dyn Disk) {
     assert!(disk.exists(path).expect("an existence check"));
 }
 
-fn all_slices_are_written_one_behind_the_other(disk: &dyn Disk) {
+fn all_slices_are_written_consecutively(disk: &dyn Disk) {
     let file = create(disk, "f");
     file.write_at(&[], 0).expect("nothing to write");
     file.write_at(&[&[], &[]], 7).expect("nothing to write");
@@ -140,7 +140,7 @@ fn a_gap_reads_as_zeros(disk: &dyn Disk) {
     assert_eq!(read(&*file), expected);
 }
 
-fn bytes_that_were_cut_never_come_back(disk: &dyn Disk) {
+fn truncated_bytes_never_reappear(disk: &dyn Disk) {
     let file = create(disk, "f");
     file.write_at(&[&[7; 10_000]], 0).expect("a write");
     file.truncate(5_000).expect("a truncation");
@@ -152,7 +152,7 @@ fn bytes_that_were_cut_never_come_back(disk: &dyn Disk) {
     assert_eq!(read(&*file), [[0; 4_999].as_slice(), b"x"].concat());
 }
 
-fn allocated_space_reads_as_zeros_and_keeps_what_is_there(disk: &dyn Disk) {
+fn allocated_space_reads_as_zeros_and_preserves_existing_data(disk: &dyn Disk) {
     let file = create(disk, "f");
     file.allocate(0).expect("nothing to allocate");
     file.write_at(&[b"kept"], 0).expect("a write");
@@ -168,7 +168,7 @@ fn allocated_space_reads_as_zeros_and_keeps_what_is_there(disk: &dyn Disk) {
     assert!(bytes.starts_with(b"kept") && bytes[4..].iter().all(|byte| *byte == 0));
 }
 
-fn a_list_is_sorted_and_tells_directories(disk: &dyn Disk) {
+fn a_listing_is_sorted_and_flags_directories(disk: &dyn Disk) {
     let dir = Path::new("d");
     disk.create_dir_all(Path::new("d/b/c"))
         .expect("directories");
@@ -203,12 +203,12 @@ fn a_rename_replaces_a_file(disk: &dyn Disk) {
     new.write_at(&[b"NEW"], 0)
         .expect("the renamed file does too");
     assert_eq!(read(&*create(disk, "old")), b"NEW");
-    let gone = disk.rename(Path::new("old"), Path::new("no/parent"));
-    assert_eq!(kind(gone), Some(io::ErrorKind::NotFound));
+    let missing_parent = disk.rename(Path::new("old"), Path::new("no/parent"));
+    assert_eq!(kind(missing_parent), Some(io::ErrorKind::NotFound));
     assert!(disk.exists(Path::new("old")).expect("an existence check"));
 }
 
-fn a_rename_takes_a_directory_with_all_it_holds(disk: &dyn Disk) {
+fn a_rename_moves_a_directory_with_its_contents(disk: &dyn Disk) {
     disk.create_dir_all(Path::new("a/b")).expect("directories");
     disk.create_dir_all(Path::new("c")).expect("a directory");
     create(disk, "a/b/f")
@@ -242,7 +242,7 @@ fn a_link_is_a_second_name_of_the_same_file(disk: &dyn Disk) {
     );
 }
 
-fn a_link_never_takes_a_name_that_is_there(disk: &dyn Disk) {
+fn a_link_never_replaces_an_existing_name(disk: &dyn Disk) {
     for (path, text) in [("f", b"f"), ("g", b"g")] {
         create(disk, path).write_at(&[text], 0).expect("a write");
     }
@@ -260,7 +260,7 @@ fn a_link_never_takes_a_name_that_is_there(disk: &dyn Disk) {
     assert!(!disk.exists(Path::new("h")).expect("an existence check"));
 }
 
-fn a_file_goes_with_its_last_name(disk: &dyn Disk) {
+fn a_file_is_deleted_with_its_last_link(disk: &dyn Disk) {
     create(disk, "f").write_at(&[b"kept"], 0).expect("a write");
     disk.link(Path::new("f"), Path::new("g")).expect("a link");
     disk.remove_file(Path::new("f")).expect("a removal");
@@ -271,7 +271,7 @@ fn a_file_goes_with_its_last_name(disk: &dyn Disk) {
     assert_eq!(read(&*create(disk, "g")), b"");
 }
 
-fn a_removed_file_stays_usable_where_it_is_open(disk: &dyn Disk) {
+fn a_removed_file_stays_usable_through_open_handles(disk: &dyn Disk) {
     let file = create(disk, "f");
     file.write_at(&[b"still"], 0).expect("a write");
     disk.remove_file(Path::new("f")).expect("a removal");
@@ -286,7 +286,7 @@ fn a_removed_file_stays_usable_where_it_is_open(disk: &dyn Disk) {
     );
 }
 
-fn handles_of_one_file_see_each_other(disk: &dyn Disk) {
+fn handles_of_one_file_see_each_others_writes(disk: &dyn Disk) {
     let (one, other) = (create(disk, "f"), create(disk, "f"));
     one.write_at(&[b"shared"], 0).expect("a write");
     assert_eq!(read(&*other), b"shared");
@@ -297,8 +297,8 @@ fn handles_of_one_file_see_each_other(disk: &dyn Disk) {
 fn only_an_empty_directory_is_removed(disk: &dyn Disk) {
     disk.create_dir_all(Path::new("d")).expect("a directory");
     create(disk, "d/f");
-    let refused = disk.remove_dir(Path::new("d"));
-    assert_eq!(kind(refused), Some(io::ErrorKind::DirectoryNotEmpty));
+    let rejected = disk.remove_dir(Path::new("d"));
+    assert_eq!(kind(rejected), Some(io::ErrorKind::DirectoryNotEmpty));
     disk.remove_file(Path::new("d/f")).expect("a removal");
     disk.remove_dir(Path::new("d")).expect("a removal");
     assert!(!disk.exists(Path::new("d")).expect("an existence check"));
@@ -370,7 +370,7 @@ fn a_path_never_leaves_the_data_directory(disk: &dyn Disk) {
     }
 }
 
-fn the_medium_holds_what_was_synced(disk: &dyn Disk) {
+fn the_device_holds_synced_data(disk: &dyn Disk) {
     disk.create_dir_all(Path::new("d")).expect("a directory");
     let file = create(disk, "d/f");
     file.write_at(&[&[3; 9_000]], 100).expect("a write");

@@ -3,7 +3,7 @@
 
 use super::{Entry, OffsetEntry, SegmentIndex, TimeEntry};
 use crate::env::LogEnv;
-use crate::files::{self, Fields, INDEX, TIME_INDEX};
+use crate::files::{self, FieldReader, INDEX, TIME_INDEX};
 use crate::frame::{frame, unframe};
 use crate::{Disk, DiskFile, LogError, PartitionKey};
 use headwater_record::Offset;
@@ -17,11 +17,11 @@ const TIME_MAGIC: [u8; 4] = *b"HWT2";
 const LEGACY_TIME_MAGIC: [u8; 4] = *b"HWTX";
 /// Header size: the frame header (16), then base offset, end offset, segment size, largest
 /// timestamp and entry count.
-const HEAD_BYTES: usize = 16 + 8 + 8 + 8 + 8 + 4;
+const HEADER_BYTES: usize = 16 + 8 + 8 + 8 + 8 + 4;
 
 /// Describes the indexed segment. The index is valid only for a segment that matches exactly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct IndexHead {
+pub(crate) struct IndexHeader {
     pub(crate) base_offset: Offset,
     pub(crate) end_offset: Offset,
     pub(crate) segment_bytes: u64,
@@ -29,9 +29,9 @@ pub(crate) struct IndexHead {
     pub(crate) entries: u32,
 }
 
-impl IndexHead {
+impl IndexHeader {
     fn encode(&self, magic: [u8; 4]) -> Vec<u8> {
-        let mut payload = Vec::with_capacity(HEAD_BYTES);
+        let mut payload = Vec::with_capacity(HEADER_BYTES);
         payload.extend_from_slice(&self.base_offset.get().to_le_bytes());
         payload.extend_from_slice(&self.end_offset.get().to_le_bytes());
         payload.extend_from_slice(&self.segment_bytes.to_le_bytes());
@@ -40,9 +40,9 @@ impl IndexHead {
         frame(magic, &payload)
     }
 
-    fn decode(magic: [u8; 4], bytes: &[u8]) -> Option<IndexHead> {
-        let mut fields = Fields(unframe(magic, bytes).ok()?);
-        Some(IndexHead {
+    fn decode(magic: [u8; 4], bytes: &[u8]) -> Option<IndexHeader> {
+        let mut fields = FieldReader(unframe(magic, bytes).ok()?);
+        Some(IndexHeader {
             base_offset: fields.offset()?,
             end_offset: fields.offset()?,
             segment_bytes: fields.u64()?,
@@ -62,15 +62,15 @@ pub(crate) fn write(
     segment_bytes: u64,
     index: &SegmentIndex,
 ) -> Result<(), LogError> {
-    let head = IndexHead {
+    let header = IndexHeader {
         base_offset,
         end_offset,
         segment_bytes,
         max_timestamp_ms: index.max_timestamp_ms,
         entries: index.entries.len() as u32,
     };
-    let mut offsets = head.encode(OFFSET_MAGIC);
-    let mut times = head.encode(match index.has_legacy_times {
+    let mut offsets = header.encode(OFFSET_MAGIC);
+    let mut times = header.encode(match index.has_legacy_times {
         true => LEGACY_TIME_MAGIC,
         false => TIME_MAGIC,
     });
@@ -87,39 +87,39 @@ pub(crate) fn write(
         }
         .encode(&mut times);
     }
-    let path = files::at_offset(key, base_offset, INDEX);
+    let path = files::offset_path(key, base_offset, INDEX);
     files::replace(disk, &path, &offsets, false)?;
-    let path = files::at_offset(key, base_offset, TIME_INDEX);
+    let path = files::offset_path(key, base_offset, TIME_INDEX);
     files::replace(disk, &path, &times, false)
 }
 
 /// Reads the header of a segment's offset index without checking it against the segment's end and
 /// size. Returns `None` if it is absent or damaged.
-pub(crate) fn read_head(
+pub(crate) fn read_header(
     disk: &dyn Disk,
     key: PartitionKey,
     base_offset: Offset,
-) -> Result<Option<IndexHead>, LogError> {
-    let path = files::at_offset(key, base_offset, INDEX);
+) -> Result<Option<IndexHeader>, LogError> {
+    let path = files::offset_path(key, base_offset, INDEX);
     let file = match disk.open(&path, false) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened.map_err(LogError::io("open", &path))?,
     };
-    let mut bytes = [0; HEAD_BYTES];
+    let mut bytes = [0; HEADER_BYTES];
     let got = file
         .read_at(&mut bytes, 0)
         .map_err(LogError::io("read", &path))?;
-    let head = bytes
+    let header = bytes
         .get(..got)
-        .and_then(|bytes| IndexHead::decode(OFFSET_MAGIC, bytes));
-    Ok(head.filter(|head| head.base_offset == base_offset))
+        .and_then(|bytes| IndexHeader::decode(OFFSET_MAGIC, bytes));
+    Ok(header.filter(|header| header.base_offset == base_offset))
 }
 
 /// An open index file whose header matches its segment.
 pub(crate) struct IndexFile {
     path: PathBuf,
     file: Arc<dyn DiskFile>,
-    pub(crate) head: IndexHead,
+    pub(crate) header: IndexHeader,
 }
 
 impl IndexFile {
@@ -135,46 +135,49 @@ impl IndexFile {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             opened => opened.map_err(LogError::io("open", &path))?,
         };
-        let mut bytes = [0; HEAD_BYTES];
+        let mut bytes = [0; HEADER_BYTES];
         let got = file
             .read_at(&mut bytes, 0)
             .map_err(LogError::io("read", &path))?;
-        let head = bytes
+        let header = bytes
             .get(..got)
-            .and_then(|bytes| IndexHead::decode(magic, bytes));
-        let fits = |head: &IndexHead| {
-            (head.base_offset, head.end_offset, head.segment_bytes) == (base, end, segment_bytes)
+            .and_then(|bytes| IndexHeader::decode(magic, bytes));
+        let matches_segment = |header: &IndexHeader| {
+            (header.base_offset, header.end_offset, header.segment_bytes)
+                == (base, end, segment_bytes)
         };
-        Ok(head.filter(fits).map(|head| IndexFile { path, file, head }))
+        Ok(header
+            .filter(matches_segment)
+            .map(|header| IndexFile { path, file, header }))
     }
 
     /// Opens the offset index, if it matches the segment.
-    pub(crate) fn offsets(
+    pub(crate) fn open_offset_index(
         env: &LogEnv,
         key: PartitionKey,
         base: Offset,
         end: Offset,
         segment_bytes: u64,
     ) -> Result<Option<IndexFile>, LogError> {
-        let path = files::at_offset(key, base, INDEX);
+        let path = files::offset_path(key, base, INDEX);
         IndexFile::open(env, path, OFFSET_MAGIC, base, end, segment_bytes)
     }
 
     /// Opens the time index, if it matches the segment.
-    pub(crate) fn times(
+    pub(crate) fn open_time_index(
         env: &LogEnv,
         key: PartitionKey,
         base: Offset,
         end: Offset,
         segment_bytes: u64,
     ) -> Result<Option<IndexFile>, LogError> {
-        let path = files::at_offset(key, base, TIME_INDEX);
+        let path = files::offset_path(key, base, TIME_INDEX);
         IndexFile::open(env, path, TIME_MAGIC, base, end, segment_bytes)
     }
 
     fn entry<const N: usize>(&self, at: u32) -> Result<Option<[u8; N]>, LogError> {
         let mut bytes = [0; N];
-        let position = HEAD_BYTES as u64 + u64::from(at) * N as u64;
+        let position = HEADER_BYTES as u64 + u64::from(at) * N as u64;
         let got = self
             .file
             .read_at(&mut bytes, position)
@@ -223,27 +226,27 @@ pub(crate) fn load(
     segment_bytes: u64,
     interval_bytes: u32,
 ) -> Result<Option<SegmentIndex>, LogError> {
-    let Some(offsets) = IndexFile::offsets(env, key, base, end, segment_bytes)? else {
+    let Some(offsets) = IndexFile::open_offset_index(env, key, base, end, segment_bytes)? else {
         return Ok(None);
     };
-    let mut times = IndexFile::times(env, key, base, end, segment_bytes)?;
+    let mut times = IndexFile::open_time_index(env, key, base, end, segment_bytes)?;
     // An append must not wait for a segment scan. The first timestamp lookup corrects the
     // timestamps.
     let has_legacy_times = times.is_none();
     if has_legacy_times {
-        let path = files::at_offset(key, base, TIME_INDEX);
+        let path = files::offset_path(key, base, TIME_INDEX);
         times = IndexFile::open(env, path, LEGACY_TIME_MAGIC, base, end, segment_bytes)?;
     }
     let Some(times) = times else {
         return Ok(None);
     };
-    if times.head != offsets.head {
+    if times.header != offsets.header {
         return Ok(None);
     }
     let mut index = SegmentIndex::new(interval_bytes);
     index.has_legacy_times = has_legacy_times;
-    index.max_timestamp_ms = offsets.head.max_timestamp_ms;
-    for at in 0..offsets.head.entries {
+    index.max_timestamp_ms = offsets.header.max_timestamp_ms;
+    for at in 0..offsets.header.entries {
         let (Some(offset), Some(time)) = (offsets.offset_entry(at)?, times.time_entry(at)?) else {
             return Ok(None);
         };

@@ -52,7 +52,7 @@ impl SegmentIndex {
 
     /// Indexes a batch written at `position`. Positions and relative offsets fit in `u32`, because
     /// the segment rolls before they overflow.
-    pub(crate) fn note(&mut self, relative_offset: u64, position: u64, max_timestamp_ms: i64) {
+    pub(crate) fn add_batch(&mut self, relative_offset: u64, position: u64, max_timestamp_ms: i64) {
         let last = self.entries.last().copied().unwrap_or(Entry::FIRST);
         if position.saturating_sub(u64::from(last.position)) >= self.interval_bytes && position > 0
         {
@@ -97,22 +97,22 @@ impl SegmentIndex {
 
     /// Returns the last entry at or below an offset, and the position of the next entry, if any.
     pub(crate) fn at_offset(&self, relative_offset: u64) -> (Entry, Option<u64>) {
-        self.around(|entry| u64::from(entry.relative_offset) <= relative_offset)
+        self.search(|entry| u64::from(entry.relative_offset) <= relative_offset)
     }
 
     /// Returns the last entry before which every timestamp is less than `timestamp_ms`.
     pub(crate) fn at_time(&self, timestamp_ms: i64) -> Entry {
-        self.around(|entry| entry.max_before_ms < timestamp_ms).0
+        self.search(|entry| entry.max_before_ms < timestamp_ms).0
     }
 
-    fn around(&self, before: impl Fn(&Entry) -> bool) -> (Entry, Option<u64>) {
-        let later = self.entries.partition_point(before);
-        let entry = later
+    fn search(&self, before: impl Fn(&Entry) -> bool) -> (Entry, Option<u64>) {
+        let next_index = self.entries.partition_point(before);
+        let entry = next_index
             .checked_sub(1)
             .and_then(|at| self.entries.get(at))
             .copied()
             .unwrap_or(Entry::FIRST);
-        let next = self.entries.get(later);
+        let next = self.entries.get(next_index);
         (entry, next.map(|next| u64::from(next.position)))
     }
 }

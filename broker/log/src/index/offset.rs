@@ -1,7 +1,7 @@
 //! Entry of `<base offset>.index`: maps a batch's offset to its position in the segment.
 
 use crate::checksum::crc32c;
-use crate::files::Fields;
+use crate::files::FieldReader;
 
 /// The batch at `relative_offset` from the segment's base offset starts at byte `position`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,10 +26,10 @@ impl OffsetEntry {
     /// zeros is not zero.
     pub(crate) fn decode(bytes: &[u8]) -> Option<OffsetEntry> {
         let (fields, crc) = bytes.split_at_checked(8)?;
-        if Fields(crc).u32()? != crc32c(fields) {
+        if FieldReader(crc).u32()? != crc32c(fields) {
             return None;
         }
-        let mut fields = Fields(fields);
+        let mut fields = FieldReader(fields);
         Some(OffsetEntry {
             relative_offset: fields.u32()?,
             position: fields.u32()?,

@@ -4,7 +4,7 @@ use super::*;
 fn index(batches: u64, interval_bytes: u32) -> SegmentIndex {
     let mut index = SegmentIndex::new(interval_bytes);
     for n in 0..batches {
-        index.note(n, n * 100, timestamp(n));
+        index.add_batch(n, n * 100, timestamp(n));
     }
     index
 }
@@ -27,12 +27,15 @@ fn an_offset_is_found_from_the_entry_at_or_before_it() {
 }
 
 #[test]
-fn nothing_before_the_entry_for_a_time_is_as_late() {
+fn all_records_before_a_time_entry_are_earlier() {
     let index = index(1_000, 1_000);
-    for asked in 0..1_100 {
-        let entry = index.at_time(asked);
+    for target_ms in 0..1_100 {
+        let entry = index.at_time(target_ms);
         let before = 0..u64::from(entry.relative_offset);
-        assert!(before.map(timestamp).all(|ms| ms < asked), "{asked}");
+        assert!(
+            before.map(timestamp).all(|ms| ms < target_ms),
+            "{target_ms}"
+        );
     }
     assert_eq!(
         index.max_timestamp_ms,
@@ -41,7 +44,7 @@ fn nothing_before_the_entry_for_a_time_is_as_late() {
 }
 
 #[test]
-fn a_full_index_keeps_every_other_entry_and_stays_right() {
+fn full_index_keeps_every_other_entry_and_stays_correct() {
     let batches = 5 * INDEX_ENTRIES_MAX as u64;
     let index = index(batches, 1);
     assert!(index.entries.len() <= INDEX_ENTRIES_MAX);
@@ -61,7 +64,7 @@ fn a_full_index_keeps_every_other_entry_and_stays_right() {
 }
 
 #[test]
-fn zeros_and_flipped_bits_are_no_entry() {
+fn zeros_and_flipped_bits_do_not_decode() {
     assert_eq!(OffsetEntry::decode(&[0; OffsetEntry::BYTES]), None);
     assert_eq!(TimeEntry::decode(&[0; TimeEntry::BYTES]), None);
     let offset = OffsetEntry {

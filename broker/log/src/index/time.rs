@@ -1,7 +1,7 @@
 //! Entry of `<base offset>.timeindex`: the largest timestamp below an offset.
 
 use crate::checksum::crc32c;
-use crate::files::Fields;
+use crate::files::FieldReader;
 
 /// One entry: no record of the segment below `relative_offset` has a timestamp above `max_before_ms`. Timestamps need
 /// not be monotonic; this running maximum is.
@@ -27,10 +27,10 @@ impl TimeEntry {
     /// zeros is not zero.
     pub(crate) fn decode(bytes: &[u8]) -> Option<TimeEntry> {
         let (fields, crc) = bytes.split_at_checked(12)?;
-        if Fields(crc).u32()? != crc32c(fields) {
+        if FieldReader(crc).u32()? != crc32c(fields) {
             return None;
         }
-        let mut fields = Fields(fields);
+        let mut fields = FieldReader(fields);
         Some(TimeEntry {
             relative_offset: fields.u32()?,
             max_before_ms: fields.i64()?,

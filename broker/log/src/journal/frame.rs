@@ -2,13 +2,13 @@
 
 use crate::PartitionKey;
 use crate::checksum::crc32c;
-use crate::files::Fields;
+use crate::files::FieldReader;
 use crate::frame::{FrameError, frame, unframe};
 use headwater_record::Offset;
 use std::ops::Range;
 use uuid::Uuid;
 
-pub(super) const HEAD_BYTES: usize = 64;
+pub(super) const HEADER_BYTES: usize = 64;
 /// Frames start at multiples of this.
 pub(super) const ALIGN_BYTES: usize = 64;
 const ITEM_BYTES: usize = 56;
@@ -21,24 +21,24 @@ const KIND_RUN: u32 = 1;
 const KIND_FORGET: u32 = 2;
 
 /// A frame under construction.
-pub(super) struct Draft {
+pub(super) struct FrameBuilder {
     /// Starts with space for the header.
     bytes: Vec<u8>,
     items: u32,
 }
 
-impl Default for Draft {
-    fn default() -> Draft {
-        Draft {
-            bytes: vec![0; HEAD_BYTES],
+impl Default for FrameBuilder {
+    fn default() -> FrameBuilder {
+        FrameBuilder {
+            bytes: vec![0; HEADER_BYTES],
             items: 0,
         }
     }
 }
 
-impl Draft {
+impl FrameBuilder {
     /// Adds the bytes at `position` of a segment. `end` is the log end offset after them.
-    pub(super) fn run(
+    pub(super) fn push_run(
         &mut self,
         key: PartitionKey,
         base: Offset,
@@ -47,16 +47,16 @@ impl Draft {
         bytes: &[u8],
     ) {
         let len = u32::try_from(bytes.len()).expect("runs are small");
-        self.item(key, KIND_RUN, len, [base.get(), position, end.get()]);
+        self.push_item(key, KIND_RUN, len, [base.get(), position, end.get()]);
         self.bytes.extend_from_slice(bytes);
     }
 
     /// Adds an item that invalidates this partition's data in earlier frames.
-    pub(super) fn forget(&mut self, key: PartitionKey) {
-        self.item(key, KIND_FORGET, 0, [0; 3]);
+    pub(super) fn push_forget(&mut self, key: PartitionKey) {
+        self.push_item(key, KIND_FORGET, 0, [0; 3]);
     }
 
-    fn item(&mut self, key: PartitionKey, kind: u32, len: u32, numbers: [u64; 3]) {
+    fn push_item(&mut self, key: PartitionKey, kind: u32, len: u32, numbers: [u64; 3]) {
         let bytes = &mut self.bytes;
         bytes.extend_from_slice(key.topic.as_bytes());
         for number in [key.index, kind, len, 0] {
@@ -79,18 +79,18 @@ impl Draft {
 
     /// Returns the encoded frame.
     pub(super) fn finish(self, salt: u64, number: u64, live_from: u64) -> Vec<u8> {
-        let Draft { mut bytes, items } = self;
-        let payload = u32::try_from(bytes.len() - HEAD_BYTES).expect("a block is smaller");
-        let mut head = Vec::with_capacity(HEAD_BYTES);
-        head.extend_from_slice(&MAGIC);
-        head.push(VERSION);
-        head.extend_from_slice(&number.to_le_bytes());
-        head.extend_from_slice(&live_from.to_le_bytes());
-        head.extend_from_slice(&payload.to_le_bytes());
-        head.extend_from_slice(&items.to_le_bytes());
-        head.extend_from_slice(&salt.to_le_bytes());
+        let FrameBuilder { mut bytes, items } = self;
+        let payload = u32::try_from(bytes.len() - HEADER_BYTES).expect("a block is smaller");
+        let mut header = Vec::with_capacity(HEADER_BYTES);
+        header.extend_from_slice(&MAGIC);
+        header.push(VERSION);
+        header.extend_from_slice(&number.to_le_bytes());
+        header.extend_from_slice(&live_from.to_le_bytes());
+        header.extend_from_slice(&payload.to_le_bytes());
+        header.extend_from_slice(&items.to_le_bytes());
+        header.extend_from_slice(&salt.to_le_bytes());
         let (_, rest) = bytes.split_at_mut(4);
-        for (to, from) in rest.iter_mut().zip(head) {
+        for (to, from) in rest.iter_mut().zip(header) {
             *to = from;
         }
         let crc = crc32c(rest).to_le_bytes();
@@ -104,7 +104,7 @@ impl Draft {
 
 /// The header of a verified frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Head {
+pub(super) struct FrameHeader {
     pub(super) version: u8,
     pub(super) number: u64,
     /// Frames numbered below this were obsolete when this one was written.
@@ -115,31 +115,31 @@ pub(super) struct Head {
 
 /// Returns the header of the frame at the front of `bytes`, if it belongs to this journal and
 /// passes verification.
-pub(super) fn head(bytes: &[u8], salt: u64) -> Option<Head> {
+pub(super) fn parse_header(bytes: &[u8], salt: u64) -> Option<FrameHeader> {
     // Check the magic first: crash recovery calls this at every aligned position of a journal that
     // may be hundreds of MiB.
     if bytes.get(4..7) != Some(&MAGIC) {
         return None;
     }
-    let mut fields = Fields(bytes);
+    let mut fields = FieldReader(bytes);
     let crc = fields.u32()?;
     let [_, _, _, version] = fields.array()?;
     let (number, live_from) = (fields.u64()?, fields.u64()?);
-    let len = HEAD_BYTES.checked_add(fields.u32()? as usize)?;
-    let (_items, salt_found) = (fields.u32()?, fields.u64()?);
+    let len = HEADER_BYTES.checked_add(fields.u32()? as usize)?;
+    let (_items, frame_salt) = (fields.u32()?, fields.u64()?);
     let covered = bytes.get(4..len)?;
-    let head = Head {
+    let header = FrameHeader {
         version,
         number,
         live_from,
         len,
     };
-    (salt_found == salt && crc32c(covered) == crc).then_some(head)
+    (frame_salt == salt && crc32c(covered) == crc).then_some(header)
 }
 
-impl Head {
+impl FrameHeader {
     /// Returns whether this release supports the frame's version.
-    pub(super) fn is_known(&self) -> bool {
+    pub(super) fn is_supported(&self) -> bool {
         self.version == VERSION
     }
 }
@@ -166,11 +166,11 @@ pub(super) struct Run {
 }
 
 /// Parses the items of a verified frame. Returns `None` if they are malformed.
-pub(super) fn items(frame: &[u8]) -> Option<Vec<Item>> {
+pub(super) fn parse_items(frame: &[u8]) -> Option<Vec<Item>> {
     let mut items = Vec::new();
-    let mut at = HEAD_BYTES;
+    let mut at = HEADER_BYTES;
     while at < frame.len() {
-        let mut fields = Fields(frame.get(at..)?);
+        let mut fields = FieldReader(frame.get(at..)?);
         at += ITEM_BYTES;
         let topic = Uuid::from_bytes(fields.array()?);
         let (index, kind, len, _) = (fields.u32()?, fields.u32()?, fields.u32()?, fields.u32()?);
@@ -196,25 +196,25 @@ pub(super) fn items(frame: &[u8]) -> Option<Vec<Item>> {
 
 /// The header stored at both the start and the end of a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct BlockHead {
+pub(super) struct BlockHeader {
     /// Repeated in each frame of the block.
     pub(super) salt: u64,
 }
 
-impl BlockHead {
+impl BlockHeader {
     pub(super) fn encode(self) -> Vec<u8> {
         let mut bytes = frame(BLOCK_MAGIC, &self.salt.to_le_bytes());
-        bytes.resize(HEAD_BYTES, 0);
+        bytes.resize(HEADER_BYTES, 0);
         bytes
     }
 
     /// Returns `Ok(None)` if there is no valid header.
-    pub(super) fn decode(bytes: &[u8]) -> Result<Option<BlockHead>, FrameError> {
+    pub(super) fn decode(bytes: &[u8]) -> Result<Option<BlockHeader>, FrameError> {
         let Some(bytes) = bytes.get(..BLOCK_FRAME_BYTES) else {
             return Ok(None);
         };
         match unframe(BLOCK_MAGIC, bytes) {
-            Ok(payload) => Ok(Fields(payload).u64().map(|salt| BlockHead { salt })),
+            Ok(payload) => Ok(FieldReader(payload).u64().map(|salt| BlockHeader { salt })),
             Err(error @ FrameError::Version { .. }) => Err(error),
             Err(_) => Ok(None),
         }

@@ -1,6 +1,6 @@
 //! Replays the journals into their segments after a crash.
 
-use super::frame::{self, ALIGN_BYTES, BlockHead, HEAD_BYTES, Head, Item, Run};
+use super::frame::{self, ALIGN_BYTES, BlockHeader, FrameHeader, HEADER_BYTES, Item, Run};
 use crate::files::{self, LOG};
 use crate::{Disk, DiskFile, LogError, MarkState, MarkStore, PartitionKey};
 use headwater_record::Offset;
@@ -34,8 +34,8 @@ const SEGMENTS_OPEN_MAX: usize = 512;
 
 /// A frame's header, its location and the partitions that it invalidates. Holds no payload, because
 /// a whole journal's frames are kept in memory.
-struct Found {
-    head: Head,
+struct FrameRef {
+    header: FrameHeader,
     block: usize,
     position: u64,
     forgotten: Vec<PartitionKey>,
@@ -50,7 +50,7 @@ pub(super) fn replay(
     let done = Path::new(DONE_DIR);
     let mut report = JournalReport::default();
     remove_all(disk, done)?;
-    let journals = journals(disk, dir)?;
+    let journals = list_journals(disk, dir)?;
     if journals.is_empty() {
         return Ok(report);
     }
@@ -61,7 +61,7 @@ pub(super) fn replay(
         ends: BTreeMap::new(),
     };
     for blocks in journals.values() {
-        replay.journal(blocks)?;
+        replay.replay_journal(blocks)?;
     }
     replay.finish(marks)?;
     // Remove all blocks atomically: replaying only some could restore data that the others
@@ -76,7 +76,7 @@ pub(super) fn replay(
 
 /// Returns whether [`replay`] would miss frames. Read-only.
 pub(super) fn has_lost_frames(disk: &dyn Disk, dir: &Path) -> Result<bool, LogError> {
-    for blocks in journals(disk, dir)?.values() {
+    for blocks in list_journals(disk, dir)?.values() {
         if needed_frames(blocks)?.1 > 0 {
             return Ok(true);
         }
@@ -85,7 +85,7 @@ pub(super) fn has_lost_frames(disk: &dyn Disk, dir: &Path) -> Result<bool, LogEr
 }
 
 /// Returns the blocks of each journal in `dir`.
-fn journals(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<String, Vec<Block>>, LogError> {
+fn list_journals(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<String, Vec<Block>>, LogError> {
     let mut journals: BTreeMap<String, Vec<Block>> = BTreeMap::new();
     for name in list(disk, dir)? {
         // Names are `shard-<n>-<block>`. Any other file is skipped, and removed with the directory.
@@ -106,22 +106,22 @@ fn journals(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<String, Vec<Block>>,
 
 /// Returns a journal's readable frames that are still needed, in order, and the number of needed
 /// frames that are unreadable.
-fn needed_frames(blocks: &[Block]) -> Result<(Vec<Found>, u64), LogError> {
-    let mut found = Vec::new();
-    if let Some(salt) = salt(blocks)? {
+fn needed_frames(blocks: &[Block]) -> Result<(Vec<FrameRef>, u64), LogError> {
+    let mut frames = Vec::new();
+    if let Some(salt) = read_salt(blocks)? {
         for (block, (path, file)) in blocks.iter().enumerate() {
-            found.extend(frames(path, &**file, block, salt)?);
+            frames.extend(scan_frames(path, &**file, block, salt)?);
         }
     }
-    let live_from = found.iter().map(|frame| frame.head.live_from).max();
+    let live_from = frames.iter().map(|frame| frame.header.live_from).max();
     let live_from = live_from.unwrap_or_default();
-    found.retain(|frame| frame.head.number >= live_from);
-    found.sort_by_key(|frame| frame.head.number);
-    let needed = found
+    frames.retain(|frame| frame.header.number >= live_from);
+    frames.sort_by_key(|frame| frame.header.number);
+    let needed = frames
         .last()
-        .map_or(0, |last| last.head.number + 1 - live_from);
-    let lost = needed.saturating_sub(found.len() as u64);
-    Ok((found, lost))
+        .map_or(0, |last| last.header.number + 1 - live_from);
+    let lost = needed.saturating_sub(frames.len() as u64);
+    Ok((frames, lost))
 }
 
 struct Replay<'a> {
@@ -134,35 +134,35 @@ struct Replay<'a> {
 }
 
 impl Replay<'_> {
-    fn journal(&mut self, blocks: &[Block]) -> Result<(), LogError> {
-        let (found, lost) = needed_frames(blocks)?;
+    fn replay_journal(&mut self, blocks: &[Block]) -> Result<(), LogError> {
+        let (frames, lost) = needed_frames(blocks)?;
         self.report.frames_lost += lost;
         let mut forgotten: HashMap<PartitionKey, u64> = HashMap::new();
-        for frame in &found {
-            let number = frame.head.number;
+        for frame in &frames {
+            let number = frame.header.number;
             forgotten.extend(frame.forgotten.iter().map(|key| (*key, number)));
         }
-        for frame in &found {
+        for frame in &frames {
             self.report.frames += 1;
             let (path, file) = blocks
                 .get(frame.block)
                 .expect("the frame was read from one of these blocks");
-            let bytes = read(path, &**file, frame)?;
+            let bytes = read_frame(path, &**file, frame)?;
             for item in items(path, frame.position, &bytes)? {
                 let Item::Run(run) = item else { continue };
                 let last = forgotten.get(&run.key);
-                if last.is_none_or(|last| *last < frame.head.number) {
-                    self.run(&run, &bytes)?;
+                if last.is_none_or(|last| *last < frame.header.number) {
+                    self.replay_item(&run, &bytes)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn run(&mut self, run: &Run, frame: &[u8]) -> Result<(), LogError> {
-        let bytes = frame.get(run.bytes.clone());
+    fn replay_item(&mut self, replay_item: &Run, frame: &[u8]) -> Result<(), LogError> {
+        let bytes = frame.get(replay_item.bytes.clone());
         let bytes = bytes.expect("an item lies within its frame");
-        let path = files::at_offset(run.key, run.base, LOG);
+        let path = files::offset_path(replay_item.key, replay_item.base, LOG);
         let segment = match self.segments.get(&path) {
             Some(segment) => segment,
             None => {
@@ -181,11 +181,11 @@ impl Replay<'_> {
         let Some(segment) = segment else {
             return Ok(());
         };
-        let written = segment.write_at(&[bytes], run.position);
+        let written = segment.write_at(&[bytes], replay_item.position);
         written.map_err(LogError::io("write", &path))?;
         self.report.bytes += bytes.len() as u64;
-        let last = self.ends.entry(run.key).or_insert(run.end);
-        *last = run.end.max(*last);
+        let last = self.ends.entry(replay_item.key).or_insert(replay_item.end);
+        *last = replay_item.end.max(*last);
         Ok(())
     }
 
@@ -223,19 +223,19 @@ fn sync_all(segments: &mut Segments) -> Result<(), LogError> {
 
 /// Reads a journal's salt from any block header. If there is no valid header, none was synced, and
 /// so no frame was either.
-fn salt(blocks: &[Block]) -> Result<Option<u64>, LogError> {
+fn read_salt(blocks: &[Block]) -> Result<Option<u64>, LogError> {
     for (path, file) in blocks {
-        let failed = || LogError::io("read", path);
-        let len = file.len().map_err(failed())?;
-        for position in [0, len.saturating_sub(HEAD_BYTES as u64)] {
-            let mut bytes = [0; HEAD_BYTES];
-            file.read_at(&mut bytes, position).map_err(failed())?;
-            let head = BlockHead::decode(&bytes).map_err(|error| LogError::Damaged {
+        let read_error = || LogError::io("read", path);
+        let len = file.len().map_err(read_error())?;
+        for position in [0, len.saturating_sub(HEADER_BYTES as u64)] {
+            let mut bytes = [0; HEADER_BYTES];
+            file.read_at(&mut bytes, position).map_err(read_error())?;
+            let header = BlockHeader::decode(&bytes).map_err(|error| LogError::Damaged {
                 path: path.clone(),
                 detail: error.to_string(),
             })?;
-            if let Some(head) = head {
-                return Ok(Some(head.salt));
+            if let Some(header) = header {
+                return Ok(Some(header.salt));
             }
         }
     }
@@ -243,52 +243,52 @@ fn salt(blocks: &[Block]) -> Result<Option<u64>, LogError> {
 }
 
 /// Returns all valid frames of a block, in order of position.
-fn frames(
+fn scan_frames(
     path: &Path,
     file: &dyn DiskFile,
     block: usize,
     salt: u64,
-) -> Result<Vec<Found>, LogError> {
-    let failed = || LogError::io("read", path);
-    let len = file.len().map_err(failed())?;
+) -> Result<Vec<FrameRef>, LogError> {
+    let read_error = || LogError::io("read", path);
+    let len = file.len().map_err(read_error())?;
     let mut bytes = vec![0; usize::try_from(len).unwrap_or_default()];
-    let got = file.read_at(&mut bytes, 0).map_err(failed())?;
+    let got = file.read_at(&mut bytes, 0).map_err(read_error())?;
     bytes.truncate(got);
-    let mut found = Vec::new();
-    let mut at = HEAD_BYTES;
+    let mut frames = Vec::new();
+    let mut at = HEADER_BYTES;
     while let Some(rest) = bytes.get(at..).filter(|rest| !rest.is_empty()) {
-        let Some(head) = frame::head(rest, salt) else {
+        let Some(header) = frame::parse_header(rest, salt) else {
             // A needed frame may follow torn, damaged or old data. Its number decides later.
             at += ALIGN_BYTES;
             continue;
         };
-        if !head.is_known() {
+        if !header.is_supported() {
             let detail = format!(
                 "byte {at}: version {} was written by a newer release",
-                head.version
+                header.version
             );
             let path = path.to_owned();
             return Err(LogError::Damaged { path, detail });
         }
         let position = at as u64;
-        let items = items(path, position, rest.get(..head.len).unwrap_or_default())?;
+        let items = items(path, position, rest.get(..header.len).unwrap_or_default())?;
         let forgotten = items.iter().filter_map(|item| match item {
             Item::Forget { key } => Some(*key),
             Item::Run(_) => None,
         });
-        found.push(Found {
-            head,
+        frames.push(FrameRef {
+            header,
             block,
             position,
             forgotten: forgotten.collect(),
         });
-        at += head.len.next_multiple_of(ALIGN_BYTES);
+        at += header.len.next_multiple_of(ALIGN_BYTES);
     }
-    Ok(found)
+    Ok(frames)
 }
 
-fn read(path: &Path, file: &dyn DiskFile, frame: &Found) -> Result<Vec<u8>, LogError> {
-    let mut bytes = vec![0; frame.head.len];
+fn read_frame(path: &Path, file: &dyn DiskFile, frame: &FrameRef) -> Result<Vec<u8>, LogError> {
+    let mut bytes = vec![0; frame.header.len];
     let got = file.read_at(&mut bytes, frame.position);
     let got = got.map_err(LogError::io("read", path))?;
     bytes.truncate(got);
@@ -296,7 +296,7 @@ fn read(path: &Path, file: &dyn DiskFile, frame: &Found) -> Result<Vec<u8>, LogE
 }
 
 fn items(path: &Path, position: u64, frame: &[u8]) -> Result<Vec<Item>, LogError> {
-    frame::items(frame).ok_or_else(|| LogError::Damaged {
+    frame::parse_items(frame).ok_or_else(|| LogError::Damaged {
         path: path.to_owned(),
         detail: format!("byte {position}: a frame with a valid checksum has unknown contents"),
     })

@@ -1,4 +1,6 @@
-use super::frame::{BlockHead, Draft, HEAD_BYTES, Head, Item, Run, head, items};
+use super::frame::{
+    BlockHeader, FrameBuilder, FrameHeader, HEADER_BYTES, Item, Run, parse_header, parse_items,
+};
 use crate::PartitionKey;
 use headwater_record::Offset;
 use uuid::Uuid;
@@ -9,26 +11,26 @@ const KEY: PartitionKey = PartitionKey {
 };
 
 fn frame() -> Vec<u8> {
-    let mut draft = Draft::default();
-    draft.run(KEY, Offset::new(40), 900, Offset::new(44), b"some batches");
-    draft.forget(KEY);
-    draft.finish(5, 9, 3)
+    let mut builder = FrameBuilder::default();
+    builder.push_run(KEY, Offset::new(40), 900, Offset::new(44), b"some batches");
+    builder.push_forget(KEY);
+    builder.finish(5, 9, 3)
 }
 
 #[test]
-fn a_frame_says_what_was_put_into_it() {
+fn frame_round_trips() {
     let frame = frame();
     assert_eq!(frame.len() % 64, 0);
-    let found = head(&frame, 5).unwrap();
-    let len = HEAD_BYTES + 2 * 56 + 12;
-    let expected = Head {
+    let found = parse_header(&frame, 5).unwrap();
+    let len = HEADER_BYTES + 2 * 56 + 12;
+    let expected = FrameHeader {
         version: 1,
         number: 9,
         live_from: 3,
         len,
     };
     assert_eq!(found, expected);
-    let items = items(&frame[..len]).unwrap();
+    let items = parse_items(&frame[..len]).unwrap();
     let [
         Item::Run(Run {
             bytes,
@@ -44,32 +46,36 @@ fn a_frame_says_what_was_put_into_it() {
 }
 
 #[test]
-fn a_frame_that_is_cut_or_changed_or_of_another_journal_is_none() {
+fn truncated_corrupted_or_foreign_frame_is_rejected() {
     let frame = frame();
-    let len = head(&frame, 5).unwrap().len;
-    assert_eq!(head(&frame, 6), None, "another salt");
-    for cut in 0..len {
-        assert_eq!(head(&frame[..cut], 5), None, "cut at {cut}");
+    let len = parse_header(&frame, 5).unwrap().len;
+    assert_eq!(parse_header(&frame, 6), None, "another salt");
+    for position in 0..len {
+        assert_eq!(
+            parse_header(&frame[..position], 5),
+            None,
+            "cut at {position}"
+        );
         let mut changed = frame.clone();
-        changed[cut] ^= 1;
-        assert_eq!(head(&changed, 5), None, "changed at {cut}");
+        changed[position] ^= 1;
+        assert_eq!(parse_header(&changed, 5), None, "changed at {position}");
     }
 }
 
 #[test]
-fn the_head_of_a_block_survives_nothing_but_itself() {
-    let bytes = BlockHead { salt: 77 }.encode();
-    assert_eq!(bytes.len(), HEAD_BYTES);
+fn any_change_to_a_block_header_is_detected() {
+    let bytes = BlockHeader { salt: 77 }.encode();
+    assert_eq!(bytes.len(), HEADER_BYTES);
     assert_eq!(
-        BlockHead::decode(&bytes).unwrap(),
-        Some(BlockHead { salt: 77 })
+        BlockHeader::decode(&bytes).unwrap(),
+        Some(BlockHeader { salt: 77 })
     );
     for byte in 0..24 {
         let mut changed = bytes.clone();
         changed[byte] ^= 1;
         assert_ne!(
-            BlockHead::decode(&changed).ok(),
-            Some(Some(BlockHead { salt: 77 }))
+            BlockHeader::decode(&changed).ok(),
+            Some(Some(BlockHeader { salt: 77 }))
         );
     }
 }

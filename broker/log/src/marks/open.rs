@@ -3,7 +3,7 @@
 
 use super::shard::{PAGE_PAIR_BYTES, PAIRS_PER_PAGE, Shard, slot_position};
 use super::slot::{Mark, SLOT_BYTES, Slot};
-use super::{LOST_FILE, MARKS_DIR, MarkStore, Unreadable, failed, shard_of, shard_path};
+use super::{LOST_FILE, MARKS_DIR, MarkDamage, MarkStore, shard_error, shard_of, shard_path};
 use crate::disk::create_dir_all_synced;
 use crate::files::TOPICS_DIR;
 use crate::{Disk, DiskFile, LogError, PartitionKey};
@@ -15,20 +15,20 @@ use std::sync::{Arc, Mutex};
 
 /// A mark and the location of its slot.
 #[derive(Clone, Copy)]
-struct Found {
+struct StoredMark {
     mark: Mark,
     pair: u64,
     side: u8,
 }
 
 /// The decoded contents of a mark file.
-struct ReadFile {
+struct MarkFile {
     path: PathBuf,
     file: Arc<dyn DiskFile>,
     pairs: u64,
-    is_cut: bool,
+    is_truncated: bool,
     /// The newer mark of each pair that has one.
-    found: Vec<Found>,
+    marks: Vec<StoredMark>,
     free: Vec<u64>,
     unreadable: Vec<u64>,
 }
@@ -44,9 +44,9 @@ impl MarkStore {
         let is_missing = exists(&*disk, LOST_FILE)?
             || (!exists(&*disk, MARKS_DIR)? && exists(&*disk, TOPICS_DIR)?);
         if is_missing {
-            note_loss(&*disk, true)?;
+            set_lost_marker(&*disk, true)?;
         }
-        prepare(&*disk, shards).map_err(LogError::io("open", Path::new(MARKS_DIR)))?;
+        create_files(&*disk, shards).map_err(LogError::io("open", Path::new(MARKS_DIR)))?;
         for shard in 0..shards {
             in_use.push(read(&*disk, shard_path(shard))?);
         }
@@ -59,7 +59,7 @@ impl MarkStore {
         let newest = newest_of_each(in_use.iter().chain(&retired));
         let store = build(disk, &in_use, &retired, &newest)?;
         store.lock_unreadable().is_missing = is_missing;
-        move_home(&store, &in_use, &newest)?;
+        migrate_marks(&store, &in_use, &newest)?;
         drop_stale(&store, &in_use, &retired, &newest)?;
         Ok(store)
     }
@@ -67,7 +67,7 @@ impl MarkStore {
     /// Clears the slots that were unreadable at open. Afterwards a partition without a mark is
     /// `Absent` again. Call this once all partitions are open and the lost marks have been
     /// rewritten. Blocking.
-    pub fn settle(&self) -> Result<(), LogError> {
+    pub fn clear_unreadable(&self) -> Result<(), LogError> {
         // Sync the rewritten marks first: after a crash, either they or the evidence of the loss
         // must exist.
         (0..self.shards.len()).try_for_each(|shard| self.sync(shard))?;
@@ -75,18 +75,18 @@ impl MarkStore {
         for (shard, pair) in unreadable.pairs.drain(..) {
             self.lock(shard)
                 .clear(pair)
-                .map_err(failed("write", shard))?;
+                .map_err(shard_error("write", shard))?;
         }
-        for shard in unreadable.cut.drain(..) {
+        for shard in unreadable.truncated_shards.drain(..) {
             self.lock(shard)
                 .set_len()
-                .map_err(failed("extend", shard))?;
+                .map_err(shard_error("extend", shard))?;
         }
         remove_files(&*self.disk, &unreadable.retired_files)?;
         if unreadable.is_missing {
-            note_loss(&*self.disk, false)?;
+            set_lost_marker(&*self.disk, false)?;
         }
-        *unreadable = Unreadable::default();
+        *unreadable = MarkDamage::default();
         drop(unreadable);
         (0..self.shards.len()).try_for_each(|shard| self.sync_file(shard))
     }
@@ -98,18 +98,18 @@ fn exists(disk: &dyn Disk, name: &str) -> Result<bool, LogError> {
 }
 
 /// Durably creates or removes the marker file which records that all marks are lost.
-fn note_loss(disk: &dyn Disk, is_lost: bool) -> Result<(), LogError> {
+fn set_lost_marker(disk: &dyn Disk, is_lost: bool) -> Result<(), LogError> {
     let (path, root) = (Path::new(LOST_FILE), Path::new(""));
-    let noted = match is_lost {
+    let result = match is_lost {
         true => disk.open(path, true).map(drop),
         false => disk.remove_file(path),
     };
-    noted.map_err(LogError::io("write", path))?;
+    result.map_err(LogError::io("write", path))?;
     disk.sync_dir(root).map_err(LogError::io("sync", root))
 }
 
 /// Durably creates the directory and every shard's file.
-fn prepare(disk: &dyn Disk, shards: usize) -> io::Result<()> {
+fn create_files(disk: &dyn Disk, shards: usize) -> io::Result<()> {
     let dir = Path::new(MARKS_DIR);
     create_dir_all_synced(disk, dir)?;
     (0..shards).try_for_each(|shard| disk.open(&shard_path(shard), true).map(drop))?;
@@ -127,7 +127,7 @@ fn shard_number(name: &str) -> Option<usize> {
     (shard_path(number).file_name()? == name).then_some(number)
 }
 
-fn read(disk: &dyn Disk, path: PathBuf) -> Result<ReadFile, LogError> {
+fn read(disk: &dyn Disk, path: PathBuf) -> Result<MarkFile, LogError> {
     let file = disk
         .open(&path, false)
         .map_err(LogError::io("open", &path))?;
@@ -136,12 +136,12 @@ fn read(disk: &dyn Disk, path: PathBuf) -> Result<ReadFile, LogError> {
     file.sync().map_err(LogError::io("sync", &path))?;
     let len = file.len().map_err(LogError::io("read", &path))?;
     let pages = len.div_ceil(PAGE_PAIR_BYTES);
-    let mut read = ReadFile {
+    let mut mark_file = MarkFile {
         path,
         file,
         pairs: pages * PAIRS_PER_PAGE,
-        is_cut: len % PAGE_PAIR_BYTES != 0,
-        found: Vec::new(),
+        is_truncated: len % PAGE_PAIR_BYTES != 0,
+        marks: Vec::new(),
         free: Vec::new(),
         unreadable: Vec::new(),
     };
@@ -149,24 +149,25 @@ fn read(disk: &dyn Disk, path: PathBuf) -> Result<ReadFile, LogError> {
     let mut page = vec![0; PAGE_PAIR_BYTES as usize];
     for number in 0..pages {
         page.fill(0);
-        read.file
+        mark_file
+            .file
             .read_at_medium(&mut page, number * PAGE_PAIR_BYTES)
-            .map_err(LogError::io("read", &read.path))?;
-        for place in 0..PAIRS_PER_PAGE {
-            read.take_pair(
-                number * PAIRS_PER_PAGE + place,
+            .map_err(LogError::io("read", &mark_file.path))?;
+        for index in 0..PAIRS_PER_PAGE {
+            mark_file.decode_pair(
+                number * PAIRS_PER_PAGE + index,
                 number * PAGE_PAIR_BYTES,
                 &page,
             )?;
         }
     }
-    Ok(read)
+    Ok(mark_file)
 }
 
-impl ReadFile {
+impl MarkFile {
     /// Decodes and classifies one pair. `page` holds the file's bytes from `page_position` on.
-    fn take_pair(&mut self, pair: u64, page_position: u64, page: &[u8]) -> Result<(), LogError> {
-        let mut newest: Option<Found> = None;
+    fn decode_pair(&mut self, pair: u64, page_position: u64, page: &[u8]) -> Result<(), LogError> {
+        let mut newest: Option<StoredMark> = None;
         let mut is_unreadable = false;
         for side in [0, 1] {
             let position = slot_position(pair, side);
@@ -179,7 +180,7 @@ impl ReadFile {
                 Slot::Unreadable => is_unreadable = true,
                 Slot::Mark(mark) => {
                     if newest.is_none_or(|other| other.mark.generation < mark.generation) {
-                        newest = Some(Found { mark, pair, side });
+                        newest = Some(StoredMark { mark, pair, side });
                     }
                 }
                 Slot::UnknownVersion(version) => {
@@ -195,7 +196,7 @@ impl ReadFile {
             }
         }
         match newest {
-            Some(found) => self.found.push(found),
+            Some(stored) => self.marks.push(stored),
             None if is_unreadable => self.unreadable.push(pair),
             None => self.free.push(pair),
         }
@@ -205,20 +206,20 @@ impl ReadFile {
     fn stale<'a>(
         &'a self,
         newest: &'a BTreeMap<PartitionKey, Mark>,
-        home: impl Fn(PartitionKey) -> bool + 'a,
-    ) -> impl Iterator<Item = &'a Found> {
-        self.found
-            .iter()
-            .filter(move |found| newest[&found.mark.key] != found.mark || !home(found.mark.key))
+        is_home: impl Fn(PartitionKey) -> bool + 'a,
+    ) -> impl Iterator<Item = &'a StoredMark> {
+        self.marks.iter().filter(move |stored| {
+            newest[&stored.mark.key] != stored.mark || !is_home(stored.mark.key)
+        })
     }
 }
 
-fn newest_of_each<'a>(files: impl Iterator<Item = &'a ReadFile>) -> BTreeMap<PartitionKey, Mark> {
+fn newest_of_each<'a>(files: impl Iterator<Item = &'a MarkFile>) -> BTreeMap<PartitionKey, Mark> {
     let mut newest: BTreeMap<PartitionKey, Mark> = BTreeMap::new();
-    for found in files.flat_map(|file| &file.found) {
-        let mark = newest.entry(found.mark.key).or_insert(found.mark);
-        if mark.generation < found.mark.generation {
-            *mark = found.mark;
+    for stored in files.flat_map(|file| &file.marks) {
+        let mark = newest.entry(stored.mark.key).or_insert(stored.mark);
+        if mark.generation < stored.mark.generation {
+            *mark = stored.mark;
         }
     }
     newest
@@ -226,35 +227,38 @@ fn newest_of_each<'a>(files: impl Iterator<Item = &'a ReadFile>) -> BTreeMap<Par
 
 fn build(
     disk: Arc<dyn Disk>,
-    in_use: &[ReadFile],
-    retired: &[ReadFile],
+    in_use: &[MarkFile],
+    retired: &[MarkFile],
     newest: &BTreeMap<PartitionKey, Mark>,
 ) -> Result<MarkStore, LogError> {
-    let mut unreadable = Unreadable::default();
+    let mut unreadable = MarkDamage::default();
     let mut shards = Vec::with_capacity(in_use.len());
-    for (number, read) in in_use.iter().enumerate() {
-        let mut shard = Shard::new(Arc::clone(&read.file), read.pairs);
-        read.free
+    for (number, mark_file) in in_use.iter().enumerate() {
+        let mut shard = Shard::new(Arc::clone(&mark_file.file), mark_file.pairs);
+        mark_file
+            .free
             .iter()
             .rev()
             .for_each(|pair| shard.adopt_free(*pair));
-        for found in &read.found {
-            let is_home = shard_of(found.mark.key, in_use.len()) == number;
-            if is_home && newest[&found.mark.key] == found.mark {
-                shard.adopt(&found.mark, found.pair, found.side);
+        for stored in &mark_file.marks {
+            let is_home = shard_of(stored.mark.key, in_use.len()) == number;
+            if is_home && newest[&stored.mark.key] == stored.mark {
+                shard.adopt(&stored.mark, stored.pair, stored.side);
             }
         }
         unreadable
             .pairs
-            .extend(read.unreadable.iter().map(|pair| (number, *pair)));
-        unreadable.cut.extend(read.is_cut.then_some(number));
+            .extend(mark_file.unreadable.iter().map(|pair| (number, *pair)));
+        unreadable
+            .truncated_shards
+            .extend(mark_file.is_truncated.then_some(number));
         shards.push(Mutex::new(shard));
     }
-    for read in retired
+    for mark_file in retired
         .iter()
-        .filter(|read| read.is_cut || !read.unreadable.is_empty())
+        .filter(|mark_file| mark_file.is_truncated || !mark_file.unreadable.is_empty())
     {
-        unreadable.retired_files.push(read.path.clone());
+        unreadable.retired_files.push(mark_file.path.clone());
     }
     Ok(MarkStore {
         disk,
@@ -272,9 +276,9 @@ fn build(
 }
 
 /// Copies the marks that are in the wrong file to their shard's file, and syncs them.
-fn move_home(
+fn migrate_marks(
     store: &MarkStore,
-    in_use: &[ReadFile],
+    in_use: &[MarkFile],
     newest: &BTreeMap<PartitionKey, Mark>,
 ) -> Result<(), LogError> {
     for mark in newest.values() {
@@ -290,27 +294,27 @@ fn move_home(
 /// Clears superseded marks. This is safe only after their replacements are durable.
 fn drop_stale(
     store: &MarkStore,
-    in_use: &[ReadFile],
-    retired: &[ReadFile],
+    in_use: &[MarkFile],
+    retired: &[MarkFile],
     newest: &BTreeMap<PartitionKey, Mark>,
 ) -> Result<(), LogError> {
-    for (number, read) in in_use.iter().enumerate() {
-        let home = |key| store.shard_of(key) == number;
-        for found in read.stale(newest, home) {
+    for (number, mark_file) in in_use.iter().enumerate() {
+        let is_home = |key| store.shard_of(key) == number;
+        for stored in mark_file.stale(newest, is_home) {
             store
                 .lock(number)
-                .clear(found.pair)
-                .map_err(LogError::io("write", &read.path))?;
+                .clear(stored.pair)
+                .map_err(LogError::io("write", &mark_file.path))?;
         }
         store.sync(number)?;
     }
     let kept = store.lock_unreadable().retired_files.clone();
-    let gone: Vec<PathBuf> = retired
+    let obsolete: Vec<PathBuf> = retired
         .iter()
-        .map(|read| read.path.clone())
+        .map(|mark_file| mark_file.path.clone())
         .filter(|path| !kept.contains(path))
         .collect();
-    remove_files(&*store.disk, &gone)
+    remove_files(&*store.disk, &obsolete)
 }
 
 fn remove_files(disk: &dyn Disk, paths: &[PathBuf]) -> Result<(), LogError> {

@@ -19,8 +19,8 @@ pub(super) const PAGE_PAIR_BYTES: u64 = 2 * PAGE_BYTES;
 
 /// Returns the file position of a slot. `side` is 0 or 1.
 pub(super) fn slot_position(pair: u64, side: u8) -> u64 {
-    let (page, place) = (pair / PAIRS_PER_PAGE, pair % PAIRS_PER_PAGE);
-    page * PAGE_PAIR_BYTES + u64::from(side) * PAGE_BYTES + place * SLOT_BYTES as u64
+    let (page, index) = (pair / PAIRS_PER_PAGE, pair % PAIRS_PER_PAGE);
+    page * PAGE_PAIR_BYTES + u64::from(side) * PAGE_BYTES + index * SLOT_BYTES as u64
 }
 
 /// A mark file. Invariant: for each pair in use, the slot `durable_side` is durable, and is not
@@ -41,7 +41,7 @@ pub(super) struct Shard {
     cleared: Vec<(u64, u64)>,
     /// Synced end offsets not written because the disk was full. Any later mark of the partition
     /// supersedes the entry.
-    pub(super) put_off: BTreeMap<PartitionKey, Offset>,
+    pub(super) deferred: BTreeMap<PartitionKey, Offset>,
 }
 
 struct Entry {
@@ -70,7 +70,7 @@ impl Shard {
             writes: 0,
             dirty: Vec::new(),
             cleared: Vec::new(),
-            put_off: BTreeMap::new(),
+            deferred: BTreeMap::new(),
         }
     }
 
@@ -83,8 +83,8 @@ impl Shard {
             durable_side: Some(side),
             unsynced: None,
         };
-        let known = self.entries.insert(mark.key, entry);
-        assert!(known.is_none(), "a partition has one pair of slots");
+        let previous = self.entries.insert(mark.key, entry);
+        assert!(previous.is_none(), "a partition has one pair of slots");
     }
 
     pub(super) fn adopt_free(&mut self, pair: u64) {
@@ -103,7 +103,7 @@ impl Shard {
     pub(super) fn keys_of_topic(&self, topic: uuid::Uuid) -> Vec<PartitionKey> {
         self.entries
             .keys()
-            .chain(self.put_off.keys())
+            .chain(self.deferred.keys())
             .filter(|key| key.topic == topic)
             .copied()
             .collect()
@@ -117,7 +117,7 @@ impl Shard {
     pub(super) fn write(&mut self, mark: &Mark) -> io::Result<()> {
         let (pair, side) = match self.entries.get(&mark.key) {
             Some(entry) => (entry.pair, entry.writable_side()),
-            None => (self.take_pair()?, 0),
+            None => (self.allocate_pair()?, 0),
         };
         if let Err(error) = self
             .file
@@ -131,7 +131,7 @@ impl Shard {
             return Err(error);
         }
         self.writes += 1;
-        self.put_off.remove(&mark.key);
+        self.deferred.remove(&mark.key);
         let entry = self.entries.entry(mark.key).or_insert(Entry {
             pair,
             synced_end: mark.synced_end,
@@ -149,7 +149,7 @@ impl Shard {
 
     /// Clears the pair of a partition.
     pub(super) fn remove(&mut self, key: PartitionKey) -> io::Result<()> {
-        self.put_off.remove(&key);
+        self.deferred.remove(&key);
         let Some(entry) = self.entries.get(&key) else {
             return Ok(());
         };
@@ -211,7 +211,7 @@ impl Shard {
         self.file.truncate(len)
     }
 
-    fn take_pair(&mut self) -> io::Result<u64> {
+    fn allocate_pair(&mut self) -> io::Result<u64> {
         if let Some(pair) = self.free.pop() {
             return Ok(pair);
         }

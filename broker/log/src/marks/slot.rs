@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_of_a_slot_are_those_of_the_format_document() {
+    fn slot_encoding_matches_the_format_document() {
         let bytes = mark().encode();
         let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_later_version_is_named_and_not_taken_for_damage() {
+    fn a_newer_version_is_reported_and_not_treated_as_damage() {
         let mut bytes = mark().encode();
         bytes[4] = 2;
         let crc = ::crc32c::crc32c(&bytes[4..]).to_le_bytes();

@@ -121,7 +121,7 @@ fn power_loss_at_any_moment_leaves_the_synced_mark_or_a_later_one() {
     let disk = SimDisk::new(3);
     let store = open(&disk, 2);
     let mut model = Model::default();
-    disk.keep_images();
+    disk.record_snapshots();
     for step in 0..120u32 {
         let number = step * 7 % 10;
         let before = model.clone();
@@ -148,9 +148,9 @@ fn power_loss_at_any_moment_leaves_the_synced_mark_or_a_later_one() {
         for (number, ends) in &model.since {
             during.since.insert(*number, ends.clone());
         }
-        for (place, image) in disk.take_images().iter().enumerate() {
+        for (image_index, image) in disk.take_snapshots().iter().enumerate() {
             for seed in 0..8 {
-                let context = format!("step {step}, image {place}, seed {seed}");
+                let context = format!("step {step}, image {image_index}, seed {seed}");
                 during.check(&image.crash(Survival::Seeded(seed)), 2, &context);
             }
         }
@@ -186,9 +186,9 @@ fn a_mark_written_during_a_sync_does_not_count_as_synced() {
         shard.file.sync().unwrap();
         shard.synced(1);
         shard.write(&mark(2, 2)).unwrap();
-        let begun = shard.writes();
+        let writes_at_start = shard.writes();
         shard.write(&mark(3, 3)).unwrap();
-        shard.synced(begun);
+        shard.synced(writes_at_start);
         assert!(shard.is_dirty());
         shard.write(&mark(4, 4)).unwrap();
     }
@@ -209,16 +209,16 @@ fn slots_cleared_during_a_sync_are_not_free_after_it() {
     store.sync(0).unwrap();
     write(&store, 1, 1).unwrap();
     let mut shard = store.lock(0);
-    let begun = shard.writes();
+    let writes_at_start = shard.writes();
     shard.remove(key(0)).unwrap();
-    shard.synced(begun);
+    shard.synced(writes_at_start);
     assert!(shard.is_dirty());
-    shard.synced(begun + 1);
+    shard.synced(writes_at_start + 1);
     assert!(!shard.is_dirty());
 }
 
 #[test]
-fn a_mark_that_a_killed_broker_left_in_the_page_cache_becomes_durable_before_it_counts() {
+fn mark_left_in_the_page_cache_by_a_killed_broker_is_synced_before_use() {
     let disk = SimDisk::new(1);
     let store = open(&disk, 1);
     write(&store, 0, 1).unwrap();
@@ -237,12 +237,12 @@ fn a_mark_that_a_killed_broker_left_in_the_page_cache_becomes_durable_before_it_
 }
 
 #[test]
-fn with_any_bit_flipped_every_partition_has_its_mark_or_the_one_before() {
+fn any_bit_flip_leaves_each_partition_its_mark_or_the_previous_one() {
     let disk = with_marks(5, 1, |_| 100);
     let path = shard_path(0);
     let bytes = disk.read(&path).unwrap();
-    for place in 0..bytes.len() * 8 {
-        let (byte, bit) = (place / 8, (place % 8) as u8);
+    for bit_index in 0..bytes.len() * 8 {
+        let (byte, bit) = (bit_index / 8, (bit_index % 8) as u8);
         // The release build tests every bit.
         let in_use = byte % 4096 < 6 * slot::SLOT_BYTES;
         if cfg!(debug_assertions) && (!in_use || byte as u8 % 8 != bit) {
@@ -267,7 +267,7 @@ fn with_any_bit_flipped_every_partition_has_its_mark_or_the_one_before() {
 }
 
 #[test]
-fn with_both_slots_bad_a_partition_counts_as_lost_until_settled() {
+fn with_both_slots_bad_a_mark_is_lost_until_unreadable_slots_are_cleared() {
     let disk = with_marks(5, 1, |_| 100);
     // Slot pairs are allocated in order.
     for side in [0, 1] {
@@ -291,10 +291,10 @@ fn with_both_slots_bad_a_partition_counts_as_lost_until_settled() {
 
     // The engine opens its logs, rewrites their marks, and settles. A crash before that finds
     // either the loss or the mark.
-    disk.keep_images();
+    disk.record_snapshots();
     write(&store, 2, 70).unwrap();
-    store.settle().unwrap();
-    for image in disk.take_images() {
+    store.clear_unreadable().unwrap();
+    for image in disk.take_snapshots() {
         for seed in 0..10 {
             let store = open(&image.crash(Survival::Seeded(seed)), 1);
             let state = store.get(key(2));
@@ -304,7 +304,7 @@ fn with_both_slots_bad_a_partition_counts_as_lost_until_settled() {
             );
         }
     }
-    let settled = [
+    let cleared = [
         valid(100),
         valid(100),
         valid(70),
@@ -312,35 +312,35 @@ fn with_both_slots_bad_a_partition_counts_as_lost_until_settled() {
         valid(100),
         MarkState::Absent,
     ];
-    assert_eq!(states(&store), settled);
-    assert_eq!(states(&open(&disk.crash(Survival::Nothing), 1)), settled);
+    assert_eq!(states(&store), cleared);
+    assert_eq!(states(&open(&disk.crash(Survival::Nothing), 1)), cleared);
 }
 
 #[test]
-fn a_cut_file_loses_marks_as_lost_and_never_as_absent() {
+fn truncated_file_reports_marks_as_lost_and_never_as_absent() {
     let disk = with_marks(70, 1, |_| 100);
     let path = shard_path(0);
     let len = disk.read(&path).unwrap().len() as u64;
     assert_eq!(len, 2 * shard::PAGE_PAIR_BYTES);
-    for cut in (1..len).filter(|cut| cut % shard::PAGE_PAIR_BYTES != 0) {
+    for length in (1..len).filter(|length| length % shard::PAGE_PAIR_BYTES != 0) {
         // The release build tests every length.
-        if cfg!(debug_assertions) && cut % 64 != 0 && cut % 61 != 0 {
+        if cfg!(debug_assertions) && length % 64 != 0 && length % 61 != 0 {
             continue;
         }
         let damaged = disk.snapshot();
-        damaged.truncate(&path, cut);
+        damaged.truncate(&path, length);
         let store = open(&damaged, 1);
         for number in 0..70 {
             let state = store.get(key(number));
             let known = [valid(100), valid(99), MarkState::Lost];
             assert!(
                 known.contains(&state),
-                "cut at {cut}: partition {number} is {state:?}"
+                "cut at {length}: partition {number} is {state:?}"
             );
         }
-        store.settle().unwrap();
+        store.clear_unreadable().unwrap();
         let store = open(&damaged.crash(Survival::Nothing), 1);
-        assert_eq!(store.get(key(99)), MarkState::Absent, "cut at {cut}");
+        assert_eq!(store.get(key(99)), MarkState::Absent, "cut at {length}");
     }
 }
 
@@ -379,16 +379,16 @@ fn slots_of_removed_partitions_are_used_again() {
 fn marks_move_to_their_shard_when_the_number_of_shards_changes() {
     for (before, after) in [(1, 3), (3, 1), (4, 2), (2, 5)] {
         let disk = with_marks(40, before, |number| u64::from(number) + 100);
-        disk.keep_images();
+        disk.record_snapshots();
         open(&disk, after);
-        let mut images = disk.take_images();
+        let mut images = disk.take_snapshots();
         images.push(disk.snapshot());
-        for (place, image) in images.iter().enumerate() {
+        for (image_index, image) in images.iter().enumerate() {
             for (seed, shards) in [(1, before), (2, after), (3, 7)] {
                 let store = open(&image.crash(Survival::Seeded(seed)), shards);
                 for number in 0..40 {
                     let state = store.get(key(number));
-                    let context = format!("{before} to {after}, image {place}, seed {seed}");
+                    let context = format!("{before} to {after}, image {image_index}, seed {seed}");
                     assert_eq!(state, valid(u64::from(number) + 100), "{context}");
                 }
             }
@@ -399,7 +399,7 @@ fn marks_move_to_their_shard_when_the_number_of_shards_changes() {
 }
 
 #[test]
-fn a_retired_file_with_unreadable_slots_is_kept_until_settled() {
+fn a_retired_file_with_unreadable_slots_is_kept_until_they_are_cleared() {
     let disk = with_marks(40, 2, |_| 100);
     for side in [0, 1] {
         disk.corrupt(&shard_path(1), shard::slot_position(0, side), 0);
@@ -414,10 +414,10 @@ fn a_retired_file_with_unreadable_slots_is_kept_until_settled() {
     let lost = (0..40)
         .find(|n| store.get(key(*n)) == MarkState::Lost)
         .expect("one is lost");
-    disk.keep_images();
+    disk.record_snapshots();
     write(&store, lost, 70).unwrap();
-    store.settle().unwrap();
-    for image in disk.take_images() {
+    store.clear_unreadable().unwrap();
+    for image in disk.take_snapshots() {
         for seed in 0..50 {
             let state = open(&image.crash(Survival::Seeded(seed)), 1).get(key(lost));
             assert!(
@@ -431,7 +431,7 @@ fn a_retired_file_with_unreadable_slots_is_kept_until_settled() {
 }
 
 #[test]
-fn after_a_failed_sync_nothing_is_written_any_more() {
+fn writes_fail_after_a_failed_sync() {
     let mut seen = Vec::new();
     for seed in 0..10 {
         let disk = SimDisk::new(seed);
@@ -443,7 +443,7 @@ fn after_a_failed_sync_nothing_is_written_any_more() {
             store.sync(0),
             Err(LogError::Io { action: "sync", .. })
         ));
-        assert_eq!(disk.struck(fault), 1);
+        assert_eq!(disk.trigger_count(fault), 1);
         assert!(matches!(store.sync(0), Err(LogError::Failed)));
         assert!(matches!(write(&store, 0, 300), Err(LogError::Failed)));
         assert!(matches!(
@@ -451,9 +451,9 @@ fn after_a_failed_sync_nothing_is_written_any_more() {
             Err(LogError::Failed)
         ));
         // The next start sees the medium's content, not the page cache's.
-        let on_medium = open(&disk.crash(Survival::Nothing), 1).get(key(0));
-        assert_eq!(open(&disk, 1).get(key(0)), on_medium, "seed {seed}");
-        seen.push(on_medium);
+        let on_device = open(&disk.crash(Survival::Nothing), 1).get(key(0));
+        assert_eq!(open(&disk, 1).get(key(0)), on_device, "seed {seed}");
+        seen.push(on_device);
     }
     assert!(
         seen.contains(&valid(100)) && seen.contains(&valid(200)),
@@ -462,7 +462,7 @@ fn after_a_failed_sync_nothing_is_written_any_more() {
 }
 
 #[test]
-fn a_full_disk_refuses_a_new_partition_and_keeps_marking_the_old_ones() {
+fn a_full_disk_rejects_a_new_partition_and_keeps_marking_the_old_ones() {
     let disk = SimDisk::new(1);
     disk.set_capacity(shard::PAGE_PAIR_BYTES);
     let store = open(&disk, 1);
@@ -498,7 +498,7 @@ fn a_mark_whose_write_failed_is_written_again() {
 }
 
 #[test]
-fn a_slot_of_a_later_version_is_refused_by_name() {
+fn slot_of_a_later_version_is_rejected_with_its_file_name() {
     let disk = with_marks(1, 1, |_| 100);
     let mut bytes = disk.read(&shard_path(0)).unwrap();
     bytes[4] = 9;
@@ -516,7 +516,7 @@ fn a_slot_of_a_later_version_is_refused_by_name() {
 }
 
 #[test]
-fn files_that_are_not_ours_are_left_alone() {
+fn foreign_files_are_left_alone() {
     let disk = with_marks(3, 1, |_| 100);
     for name in ["marks/shard-01", "marks/shard-x", "marks/note"] {
         disk.put(Path::new(name), b"not a mark file");
@@ -539,9 +539,9 @@ proptest! {
         let disk = with_marks(70, 2, |_| 100);
         let mut bytes = disk.read(&shard_path(0)).unwrap();
         for (position, piece) in pieces {
-            for (place, byte) in piece.iter().enumerate() {
+            for (index, byte) in piece.iter().enumerate() {
                 let len = bytes.len() as u64;
-                bytes[((position + place as u64) % len) as usize] = *byte;
+                bytes[((position + index as u64) % len) as usize] = *byte;
             }
         }
         disk.put(&shard_path(0), &bytes);
@@ -555,31 +555,31 @@ proptest! {
             prop_assert!(known.contains(&state), "{state:?}");
             write(&store, number, 500).unwrap();
         }
-        store.settle().unwrap();
+        store.clear_unreadable().unwrap();
         let store = open(&disk.crash(Survival::Nothing), shards);
         (0..70).for_each(|number| assert_eq!(store.get(key(number)), valid(500)));
     }
 }
 
 #[test]
-fn that_all_marks_are_gone_is_found_by_every_start_until_it_is_settled() {
+fn missing_marks_are_detected_at_every_startup_until_cleared() {
     let disk = SimDisk::new(1);
     disk.put(Path::new("topics/kept"), b"");
     let starts = |disk: &SimDisk| {
         let survivals = [Survival::Nothing, Survival::Everything, Survival::Seeded(1)];
         survivals.map(|survival| open(&disk.crash(survival), 2))
     };
-    disk.keep_images();
+    disk.record_snapshots();
     let store = open(&disk, 2);
-    for image in disk.take_images() {
+    for image in disk.take_snapshots() {
         for store in starts(&image) {
             assert!(store.is_missing());
             assert_eq!(store.get(key(0)), MarkState::Lost);
         }
     }
     write(&store, 0, 5).unwrap();
-    store.settle().unwrap();
-    for image in disk.take_images() {
+    store.clear_unreadable().unwrap();
+    for image in disk.take_snapshots() {
         for store in starts(&image) {
             assert!(store.is_missing() || store.get(key(0)) == valid(5));
         }

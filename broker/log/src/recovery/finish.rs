@@ -1,14 +1,14 @@
 //! The last phase of recovery: syncs the recovered data, verifies it again bypassing the page
 //! cache, and builds the log.
 
-use super::opening::Opened;
+use super::opener::LogParts;
 use super::tail::Recovery;
 use crate::epochs::Epochs;
 use crate::files::{self, LOG, PRODUCERS};
 use crate::index::SegmentIndex;
 use crate::log::Log;
 use crate::roll::create_empty;
-use crate::scan::{ChunkReader, Context, Step, Walk};
+use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::Segment;
 use crate::shared::Shared;
 use crate::{LogError, MarkState};
@@ -16,18 +16,18 @@ use headwater_record::Offset;
 use std::sync::Arc;
 
 impl Recovery<'_> {
-    pub(super) fn begin_segment(&mut self) -> Result<(), LogError> {
-        let opening = self.opening;
-        let path = files::at_offset(opening.key, self.end, LOG);
-        create_empty(&opening.env, &path)?;
-        let index = SegmentIndex::new(opening.config.index_interval_bytes);
-        let segment = Segment::new(opening.key, self.end, self.end, 0, Some(index));
+    pub(super) fn start_segment(&mut self) -> Result<(), LogError> {
+        let opener = self.opener;
+        let path = files::offset_path(opener.key, self.end, LOG);
+        create_empty(&opener.env, &path)?;
+        let index = SegmentIndex::new(opener.config.index_interval_bytes);
+        let segment = Segment::new(opener.key, self.end, self.end, 0, Some(index));
         self.segments.push(Arc::new(segment));
         Ok(())
     }
 
     pub(super) fn finish(mut self, is_new: bool) -> Result<Option<Log>, LogError> {
-        let (key, env) = (self.opening.key, Arc::clone(&self.opening.env));
+        let (key, env) = (self.opener.key, Arc::clone(&self.opener.env));
         let (_, sealed) = self.segments.split_last().expect("a log has a segment");
         for segment in sealed {
             segment.seal_index(&env);
@@ -37,53 +37,53 @@ impl Recovery<'_> {
         if self.changed {
             self.sync()?;
         }
-        if let Some(above) = self.above
+        if let Some(above) = self.above_mark
             && self.mark < Offset::MAX
-            && !self.medium_agrees(above)?
+            && !self.verify_on_device(above)?
         {
             return Ok(None);
         }
-        let epochs = self.settle_epochs()?;
-        for &offset in &self.opening.names.producers {
+        let epochs = self.finalize_epochs()?;
+        for &offset in &self.opener.files.producers {
             if offset > self.end {
-                files::remove(&*env.disk, &files::at_offset(key, offset, PRODUCERS))?;
+                files::remove(&*env.disk, &files::offset_path(key, offset, PRODUCERS))?;
             }
         }
-        let marked = MarkState::Valid {
+        let mark_at_end = MarkState::Valid {
             synced_end: self.end,
         };
-        if self.end > Offset::ZERO && self.opening.mark != marked {
+        if self.end > Offset::ZERO && self.opener.mark != mark_at_end {
             let shard = env.marks.shard_of(key);
             env.marks.write(shard, &[(key, self.end)])?;
         }
-        let fewer_times = self.append_times.truncate(self.end);
+        let append_times_write = self.append_times.truncate(self.end);
         if self.end > self.starts.local {
-            self.append_times.assume_latest(self.opening.now.wall_ms);
+            self.append_times.assume_latest(self.opener.now.wall_ms);
         }
         self.report.damaged = self.damaged.clone();
         let active_base = self.segments.last().map(|segment| segment.base_offset());
         let entry_is_durable = self.changed || (!is_new && Some(self.mark) > active_base);
-        let log = self.opening.log(Opened {
+        let log = self.opener.build_log(LogParts {
             segments: self.segments,
             starts: self.starts,
-            durable: self.durable,
+            durable_starts: self.durable_starts,
             end: self.end,
             damaged: self.damaged,
             epochs,
             producers: self.producers,
             append_times: self.append_times,
             unsynced_entry: active_base.filter(|_| !entry_is_durable),
-            unchanged: false,
+            state_file_is_current: false,
         });
-        if let Some(write) = fewer_times {
-            log.write_append_mark(write);
+        if let Some(write) = append_times_write {
+            log.write_append_marker(write);
         }
         Ok(Some(log))
     }
 
     /// Syncs the recovered tail, because it will be reported as synced.
     fn sync(&self) -> Result<(), LogError> {
-        let env = &self.opening.env;
+        let env = &self.opener.env;
         for segment in self
             .segments
             .iter()
@@ -93,36 +93,42 @@ impl Recovery<'_> {
             file.sync()
                 .map_err(|source| LogError::io("sync", &segment.log_path())(source))?;
         }
-        files::sync_dirs(&*env.disk, &files::dirs_to_root(self.opening.key))
+        files::sync_dirs(&*env.disk, &files::dirs_to_root(self.opener.key))
     }
 
     /// Re-reads the data above the mark, bypassing the page cache: a failed write-back may have
     /// left cached data that never reached the device. On a mismatch, truncates the log there and
     /// returns `false`.
-    fn medium_agrees(&mut self, above: (usize, u64, Offset)) -> Result<bool, LogError> {
-        let (first, mut position, mut offset) = above;
+    fn verify_on_device(&mut self, above_mark: (usize, u64, Offset)) -> Result<bool, LogError> {
+        let (first, mut position, mut offset) = above_mark;
         let epochs = self.epochs.clone();
         for at in first..self.segments.len() {
             let Some(segment) = self.segments.get(at).cloned() else {
                 break;
             };
-            let file = segment.open(&self.opening.env)?;
+            let file = segment.open(&self.opener.env)?;
             let len = segment.size_bytes();
-            let reader = ChunkReader::new(Arc::clone(&file), segment.log_path(), len).past_cache();
-            let context = Context {
+            let reader = ChunkReader::new(Arc::clone(&file), segment.log_path(), len).uncached();
+            let context = BatchContext {
                 epochs: epochs.as_ref(),
                 end_max: segment.end_offset(),
             };
-            let mut walk = Walk::new(reader, context, position, offset);
+            let mut scanner = BatchScanner::new(reader, context, position, offset);
             loop {
-                let (position, offset) = (walk.position, walk.offset);
-                match walk.step()? {
+                let (position, offset) = (scanner.position, scanner.offset);
+                match scanner.step()? {
                     Step::Batch(..) => {}
                     Step::End => break,
                     Step::Invalid => {
                         self.end = offset;
-                        self.cut(&*file, segment.base_offset(), position, len, offset)?;
-                        self.drop_from(at + 1)?;
+                        self.truncate_segment(
+                            &*file,
+                            segment.base_offset(),
+                            position,
+                            len,
+                            offset,
+                        )?;
+                        self.remove_segments_from(at + 1)?;
                         self.sync()?;
                         return Ok(false);
                     }
@@ -134,7 +140,7 @@ impl Recovery<'_> {
     }
 
     /// Returns the final epoch history, and writes and syncs it if it differs from the file.
-    fn settle_epochs(&mut self) -> Result<Epochs, LogError> {
+    fn finalize_epochs(&mut self) -> Result<Epochs, LogError> {
         let (mut epochs, rebuilt) = match self.epochs.take() {
             Some(epochs) => (epochs, false),
             None => (std::mem::take(&mut self.rebuilt_epochs), true),
@@ -142,7 +148,7 @@ impl Recovery<'_> {
         let before = epochs.clone();
         epochs.truncate_above(self.end);
         if rebuilt || epochs != before {
-            let (env, key) = (&self.opening.env, self.opening.key);
+            let (env, key) = (&self.opener.env, self.opener.key);
             Shared::default().write_epochs(&*env.disk, key, 1, &epochs.encode())?;
         }
         Ok(epochs)

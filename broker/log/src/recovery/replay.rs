@@ -7,7 +7,7 @@ use crate::env::LogEnv;
 use crate::epochs::Epochs;
 use crate::files::{self, PRODUCERS};
 use crate::producers::Producers;
-use crate::scan::{ChunkReader, Context, Step, Walk};
+use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::Segment;
 use headwater_record::Offset;
 use std::sync::Arc;
@@ -45,7 +45,7 @@ impl Replay<'_> {
         end: Offset,
     ) -> Result<(Producers, Offset), LogError> {
         for &offset in snapshots.iter().rev().filter(|&&offset| offset <= end) {
-            let path = files::at_offset(self.key, offset, PRODUCERS);
+            let path = files::offset_path(self.key, offset, PRODUCERS);
             let bytes = files::read_small(&*self.env.disk, &path)?;
             if let Some(producers) = bytes.and_then(|bytes| Producers::decode(&bytes)) {
                 return Ok((producers, offset));
@@ -63,13 +63,13 @@ impl Replay<'_> {
     ) -> Result<(), LogError> {
         let file = segment.open(self.env)?;
         let reader = ChunkReader::new(file, segment.log_path(), segment.size_bytes());
-        let context = Context {
+        let context = BatchContext {
             epochs: self.epochs,
             end_max: segment.end_offset(),
         };
-        let mut walk = Walk::new(reader, context, 0, segment.base_offset());
+        let mut scanner = BatchScanner::new(reader, context, 0, segment.base_offset());
         loop {
-            match walk.step()? {
+            match scanner.step()? {
                 Step::Batch(_, batch) => {
                     let header = batch.header();
                     if (from..end).contains(&header.base_offset) {
@@ -77,7 +77,7 @@ impl Replay<'_> {
                         producers.apply(header, self.producers_max, append_time_ms);
                     }
                 }
-                Step::Invalid if walk.resync()?.is_some() => {}
+                Step::Invalid if scanner.resync()?.is_some() => {}
                 Step::Invalid | Step::End => return Ok(()),
             }
         }

@@ -9,7 +9,7 @@ pub struct RecoveryReport {
     /// Bytes of batches read for verification.
     pub scanned_bytes: u64,
     /// Set if the log was truncated above the sync mark.
-    pub cut: Option<Cut>,
+    pub truncation: Option<TailTruncation>,
     /// Ranges below the mark that cannot be read.
     pub damaged: Vec<Range<Offset>>,
     /// The epochs file was damaged and was rebuilt from the batches.
@@ -28,7 +28,7 @@ pub struct RecoveryReport {
 
 /// Invalid bytes that recovery removed from the end of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cut {
+pub struct TailTruncation {
     /// The new log end offset.
     pub offset: Offset,
     /// Number of bytes removed.

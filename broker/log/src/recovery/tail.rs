@@ -4,21 +4,21 @@
 //! never truncated. Data above the mark may be torn: the first invalid batch ends the log. Segments
 //! before the one that holds the mark are trusted until they are read.
 
-use super::opening::{Opening, Start};
+use super::opener::{LogOpener, StartFile};
 use super::replay::Replay;
-use super::report::{Cut, RecoveryReport};
+use super::report::{RecoveryReport, TailTruncation};
 use crate::append_times::AppendTimes;
 use crate::epochs::Epochs;
 use crate::files::{self, LOG};
 use crate::index::SegmentIndex;
-use crate::index::file::read_head;
+use crate::index::file::read_header;
 use crate::limits::SCAN_CHUNK_BYTES;
 use crate::log::Log;
 use crate::planted::{self, Bug};
 use crate::producers::Producers;
-use crate::scan::{ChunkReader, Context, Step, Walk};
+use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::Segment;
-use crate::start::Starts;
+use crate::start::StartOffsets;
 use crate::{DiskFile, LogError, MarkState};
 use headwater_record::{LeaderEpoch, Offset};
 use std::ops::Range;
@@ -26,46 +26,47 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Recovers the log; see [`Log::open`].
-pub(super) fn recover(opening: Opening) -> Result<(Log, RecoveryReport), LogError> {
+pub(super) fn recover(opener: LogOpener) -> Result<(Log, RecoveryReport), LogError> {
     let mut report = RecoveryReport {
-        mark_lost: opening.mark == MarkState::Lost,
+        mark_lost: opener.mark == MarkState::Lost,
         ..RecoveryReport::default()
     };
-    opening.remove_unfinished()?;
+    opener.remove_temporary_files()?;
     loop {
         // If the device contradicts the page cache, the log is truncated there and recovery runs
         // again.
-        let recovered = Recovery::begin(&opening, &mut report)?.run()?;
+        let recovered = Recovery::begin(&opener, &mut report)?.run()?;
         if let Some(log) = recovered {
             return Ok((log, report));
         }
     }
 }
 
-impl Opening {
+impl LogOpener {
     /// Removes temporary files. A stale `state` file stays until the next shutdown overwrites it:
     /// it is ignored after an unclean shutdown, and removing ten thousand takes seconds.
-    fn remove_unfinished(&self) -> Result<(), LogError> {
-        let mut temporary = self.names.temporary.iter();
-        temporary.try_for_each(|name| files::remove(&*self.env.disk, &files::named(self.key, name)))
+    fn remove_temporary_files(&self) -> Result<(), LogError> {
+        let mut temporary = self.files.temporary.iter();
+        temporary
+            .try_for_each(|name| files::remove(&*self.env.disk, &files::named_path(self.key, name)))
     }
 }
 
 /// Base offset and length of a segment file on disk.
-pub(super) struct Found {
+pub(super) struct SegmentFile {
     base: Offset,
     len: u64,
 }
 
 pub(super) struct Recovery<'a> {
-    pub(super) opening: &'a Opening,
+    pub(super) opener: &'a LogOpener,
     pub(super) report: &'a mut RecoveryReport,
-    pub(super) found: Vec<Found>,
+    pub(super) segment_files: Vec<SegmentFile>,
     /// All records below this offset were durable. `Offset::MAX` if the mark is lost.
     pub(super) mark: Offset,
-    pub(super) starts: Starts,
+    pub(super) starts: StartOffsets,
     /// The contents of the `start` file.
-    pub(super) durable: Starts,
+    pub(super) durable_starts: StartOffsets,
     /// `None` if the history must be rebuilt from the batches.
     pub(super) epochs: Option<Epochs>,
     pub(super) rebuilt_epochs: Epochs,
@@ -76,13 +77,13 @@ pub(super) struct Recovery<'a> {
     /// The log end offset as scanned so far.
     pub(super) end: Offset,
     /// Start of the data above the mark: segment index, position and offset.
-    pub(super) above: Option<(usize, u64, Offset)>,
+    pub(super) above_mark: Option<(usize, u64, Offset)>,
     /// Whether any file other than derived ones was changed.
     pub(super) changed: bool,
 }
 
 /// The reason why the scan of a segment stopped.
-enum Stop {
+enum ScanOutcome {
     /// Reached the segment's end, or damage that extends to the next segment. Continue with that
     /// one.
     Next,
@@ -94,43 +95,43 @@ enum Stop {
 
 impl<'a> Recovery<'a> {
     fn begin(
-        opening: &'a Opening,
+        opener: &'a LogOpener,
         report: &'a mut RecoveryReport,
     ) -> Result<Recovery<'a>, LogError> {
-        let mut found = Vec::new();
-        let dir = files::partition_dir(opening.key);
-        let listed = opening
+        let mut segment_files = Vec::new();
+        let dir = files::partition_dir(opener.key);
+        let listed = opener
             .env
             .disk
             .list(&dir)
             .map_err(LogError::io("list", &dir))?;
-        for base in files::Names::of(listed).segments {
-            let path = files::at_offset(opening.key, base, LOG);
-            let file = opening.env.disk.open(&path, false);
+        for base in files::PartitionFiles::from_listing(listed).segments {
+            let path = files::offset_path(opener.key, base, LOG);
+            let file = opener.env.disk.open(&path, false);
             let len = file.and_then(|file| file.len());
             let len = len.map_err(LogError::io("stat", &path))?;
-            found.push(Found { base, len });
+            segment_files.push(SegmentFile { base, len });
         }
-        let has_batches = found.iter().any(|file| file.len > 0);
-        let epochs = match opening.epochs()? {
+        let has_batches = segment_files.iter().any(|file| file.len > 0);
+        let epochs = match opener.read_epochs()? {
             None if !has_batches => Some(Epochs::default()),
             Some(epochs) if epochs.is_empty() && has_batches => None,
             epochs => epochs,
         };
         report.epochs_rebuilt |= epochs.is_none();
-        let first = found.first().map(|file| file.base);
-        let mut mark = match opening.mark {
+        let first = segment_files.first().map(|file| file.base);
+        let mut mark = match opener.mark {
             MarkState::Absent => Offset::ZERO,
             MarkState::Valid { synced_end } => synced_end,
             MarkState::Lost => Offset::MAX,
         };
-        let mut durable = Starts::default();
-        let starts = match opening.start()? {
-            Start::At(starts) => {
+        let mut durable = StartOffsets::default();
+        let starts = match opener.read_start()? {
+            StartFile::Valid(starts) => {
                 // The file may have been renamed but not synced, and segments below the start are
                 // about to be deleted.
                 if first.is_some_and(|first| first < starts.local) {
-                    let synced = opening.env.disk.sync_dir(&dir);
+                    let synced = opener.env.disk.sync_dir(&dir);
                     synced.map_err(LogError::io("sync", &dir))?;
                 }
                 // Lower records were deleted or tiered. Their offsets are never reused, regardless
@@ -141,29 +142,29 @@ impl<'a> Recovery<'a> {
             }
             // If the start never moved, the log starts at 0, so a later first segment means that
             // segments are missing. That does not hold if the mark never reached that segment.
-            Start::Absent if first.is_none_or(|first| mark >= first) => Starts::default(),
-            Start::Absent | Start::Damaged => {
+            StartFile::Absent if first.is_none_or(|first| mark >= first) => StartOffsets::default(),
+            StartFile::Absent | StartFile::Damaged => {
                 report.start_lost = true;
                 let first = first.unwrap_or(Offset::ZERO);
-                Starts::new(first, first)
+                StartOffsets::new(first, first)
             }
         };
         Ok(Recovery {
-            opening,
+            opener,
             report,
             mark,
             starts,
-            durable,
+            durable_starts: durable,
             epochs,
             rebuilt_epochs: Epochs::default(),
-            append_times: opening.append_times()?,
-            segments: Vec::with_capacity(found.len()),
+            append_times: opener.read_append_times()?,
+            segments: Vec::with_capacity(segment_files.len()),
             producers: Producers::default(),
             damaged: Vec::new(),
             end: starts.local,
-            above: None,
+            above_mark: None,
             changed: false,
-            found,
+            segment_files,
         })
     }
 
@@ -172,31 +173,31 @@ impl<'a> Recovery<'a> {
     fn run(mut self) -> Result<Option<Log>, LogError> {
         let scan_from = self.scan_from();
         for at in 0..scan_from {
-            self.trust(at)?;
+            self.load_sealed_segment(at)?;
         }
         self.restore_producers(scan_from)?;
         let mut hole = false;
-        for at in scan_from..self.found.len() {
-            if !self.enter(at)? {
+        for at in scan_from..self.segment_files.len() {
+            if !self.enter_segment(at)? {
                 break;
             }
             match self.scan(at)? {
-                Stop::Next => {}
-                Stop::End => {
-                    self.drop_from(at + 1)?;
+                ScanOutcome::Next => {}
+                ScanOutcome::End => {
+                    self.remove_segments_from(at + 1)?;
                     break;
                 }
-                Stop::Hole => {
+                ScanOutcome::Hole => {
                     hole = true;
-                    self.drop_from(at + 1)?;
+                    self.remove_segments_from(at + 1)?;
                     break;
                 }
             }
         }
-        // After a crash in `Log::begin_anew`, the segments still belong to the old log.
+        // After a crash in `Log::reset_to`, the segments still belong to the old log.
         if Offset::ZERO < self.starts.local
             && self.end <= self.starts.local
-            && let Some(producers) = self.opening.producers(self.starts.local)?
+            && let Some(producers) = self.opener.read_producers(self.starts.local)?
         {
             self.producers = producers;
         }
@@ -206,13 +207,13 @@ impl<'a> Recovery<'a> {
             mark => mark,
         };
         if self.end < reached {
-            self.damage(self.end..reached);
+            self.record_damage(self.end..reached);
             self.end = reached;
             hole = true;
         }
         let is_new = hole || self.segments.is_empty();
         if is_new {
-            self.begin_segment()?;
+            self.start_segment()?;
         }
         self.finish(is_new)
     }
@@ -223,63 +224,66 @@ impl<'a> Recovery<'a> {
         if self.epochs.is_none() || self.mark == Offset::MAX {
             return 0;
         }
-        let later = self.found.partition_point(|file| file.base <= self.mark);
+        let later = self
+            .segment_files
+            .partition_point(|file| file.base <= self.mark);
         later.saturating_sub(1)
     }
 
     fn next_base(&self, at: usize) -> Option<Offset> {
-        self.found.get(at + 1).map(|file| file.base)
+        self.segment_files.get(at + 1).map(|file| file.base)
     }
 
     /// Accepts a segment without scanning it if its index matches its length. Otherwise scans it.
-    fn trust(&mut self, at: usize) -> Result<(), LogError> {
-        let (key, env) = (self.opening.key, &self.opening.env);
-        let Some(&Found { base, len }) = self.found.get(at) else {
+    fn load_sealed_segment(&mut self, at: usize) -> Result<(), LogError> {
+        let (key, env) = (self.opener.key, &self.opener.env);
+        let Some(&SegmentFile { base, len }) = self.segment_files.get(at) else {
             return Ok(());
         };
         // A next segment exists, because the first segment to scan comes later.
         let next = self.next_base(at).unwrap_or(self.mark);
-        let head = read_head(&*env.disk, key, base)?;
+        let header = read_header(&*env.disk, key, base)?;
         // An index that leaves a gap may be a stale one from before a truncation, restored by a
         // crash and matching the length by chance. Only the batches show what is missing.
-        let ends_well = |end| planted::instead(Bug::TrustOldIndex, end == next, end <= next);
-        let fits = head.filter(|head| head.segment_bytes == len && ends_well(head.end_offset));
-        let Some(head) = fits else {
+        let is_contiguous = |end| planted::instead(Bug::TrustOldIndex, end == next, end <= next);
+        let matching_header =
+            header.filter(|header| header.segment_bytes == len && is_contiguous(header.end_offset));
+        let Some(header) = matching_header else {
             self.report.indexes_rebuilt += 1;
-            self.enter(at)?;
+            self.enter_segment(at)?;
             self.scan(at)?;
             return Ok(());
         };
-        self.gap(base);
-        let segment = Segment::new(key, base, head.end_offset, len, None);
+        self.record_gap(base);
+        let segment = Segment::new(key, base, header.end_offset, len, None);
         self.segments.push(Arc::new(segment));
-        self.end = head.end_offset;
+        self.end = header.end_offset;
         Ok(())
     }
 
     /// Records as damage any offsets missing before a segment that starts at `base`, below the
     /// mark.
-    fn gap(&mut self, base: Offset) {
+    fn record_gap(&mut self, base: Offset) {
         if self.end < base {
-            self.damage(self.end..base);
+            self.record_damage(self.end..base);
         }
         self.end = base;
     }
 
     /// Returns whether segment `at` continues the log. If not, removes it and all later segments.
-    fn enter(&mut self, at: usize) -> Result<bool, LogError> {
-        let Some(&Found { base, .. }) = self.found.get(at) else {
+    fn enter_segment(&mut self, at: usize) -> Result<bool, LogError> {
+        let Some(&SegmentFile { base, .. }) = self.segment_files.get(at) else {
             return Ok(false);
         };
         if base > self.end && base > self.mark {
-            self.drop_from(at)?;
+            self.remove_segments_from(at)?;
             return Ok(false);
         }
-        self.gap(base);
+        self.record_gap(base);
         Ok(true)
     }
 
-    fn damage(&mut self, range: Range<Offset>) {
+    fn record_damage(&mut self, range: Range<Offset>) {
         if range.end == self.starts.local {
             // The log was reset at this offset, so epochs from earlier batches do not apply.
             self.rebuilt_epochs = Epochs::default();
@@ -291,87 +295,87 @@ impl<'a> Recovery<'a> {
     }
 
     /// Scans a segment batch by batch.
-    fn scan(&mut self, at: usize) -> Result<Stop, LogError> {
-        let Some(&Found { base, len }) = self.found.get(at) else {
-            return Ok(Stop::End);
+    fn scan(&mut self, at: usize) -> Result<ScanOutcome, LogError> {
+        let Some(&SegmentFile { base, len }) = self.segment_files.get(at) else {
+            return Ok(ScanOutcome::End);
         };
-        let opening = self.opening;
+        let opener = self.opener;
         let next_base = self.next_base(at);
-        let path = files::at_offset(opening.key, base, LOG);
-        let file = opening.env.files.get(&*opening.env.disk, &path);
+        let path = files::offset_path(opener.key, base, LOG);
+        let file = opener.env.files.get(&*opener.env.disk, &path);
         let file = file.map_err(LogError::io("open", &path))?;
         let epochs = self.epochs.clone();
-        let context = Context {
+        let context = BatchContext {
             epochs: epochs.as_ref(),
             end_max: next_base.unwrap_or(Offset::MAX),
         };
         let reader = ChunkReader::new(Arc::clone(&file), path, len);
-        let mut walk = Walk::new(reader, context, 0, base);
-        let mut index = SegmentIndex::new(opening.config.index_interval_bytes);
-        let (stop, size_bytes) = loop {
-            let (position, offset) = (walk.position, walk.offset);
-            match walk.step()? {
+        let mut scanner = BatchScanner::new(reader, context, 0, base);
+        let mut index = SegmentIndex::new(opener.config.index_interval_bytes);
+        let (outcome, size_bytes) = loop {
+            let (position, offset) = (scanner.position, scanner.offset);
+            match scanner.step()? {
                 Step::Batch(_, batch) => {
                     let header = batch.header();
-                    if offset >= self.mark && self.above.is_none() {
-                        self.above = Some((at, position, offset));
+                    if offset >= self.mark && self.above_mark.is_none() {
+                        self.above_mark = Some((at, position, offset));
                     }
                     self.report.scanned_bytes += header.size_bytes as u64;
-                    index.note(offset.since(base), position, batch.max_timestamp_ms());
-                    self.note_epoch(header.leader_epoch, offset);
+                    index.add_batch(offset.since(base), position, batch.max_timestamp_ms());
+                    self.record_epoch(header.leader_epoch, offset);
                     let append_time_ms = self.append_times.floor_ms(offset);
-                    let producers_max = opening.config.producers_max;
+                    let producers_max = opener.config.producers_max;
                     self.producers.apply(header, producers_max, append_time_ms);
                     continue;
                 }
-                Step::End => break (Stop::Next, len),
+                Step::End => break (ScanOutcome::Next, len),
                 Step::Invalid if offset >= self.mark => {
-                    self.cut(&*file, base, position, len, offset)?;
-                    break (Stop::End, position);
+                    self.truncate_segment(&*file, base, position, len, offset)?;
+                    break (ScanOutcome::End, position);
                 }
                 Step::Invalid => {}
             }
             // Damage below the mark.
-            let before = (walk.position, walk.offset);
-            match walk.resync()? {
-                Some(offsets) if offsets.end <= self.mark => self.damage(offsets),
+            let before = (scanner.position, scanner.offset);
+            match scanner.resync()? {
+                Some(offsets) if offsets.end <= self.mark => self.record_damage(offsets),
                 _ => {
-                    (walk.position, walk.offset) = before;
+                    (scanner.position, scanner.offset) = before;
                     let end = match next_base {
                         Some(next) if next <= self.mark => next,
                         _ if self.mark == Offset::MAX => {
                             // The log's end is unknown, so invalid data is treated as a torn tail.
-                            self.cut(&*file, base, position, len, offset)?;
-                            break (Stop::End, position);
+                            self.truncate_segment(&*file, base, position, len, offset)?;
+                            break (ScanOutcome::End, position);
                         }
                         _ => self.mark,
                     };
-                    self.damage(offset..end);
-                    walk.offset = end;
-                    let stop = match Some(end) == next_base {
-                        true => Stop::Next,
-                        false => Stop::Hole,
+                    self.record_damage(offset..end);
+                    scanner.offset = end;
+                    let outcome = match Some(end) == next_base {
+                        true => ScanOutcome::Next,
+                        false => ScanOutcome::Hole,
                     };
-                    break (stop, len);
+                    break (outcome, len);
                 }
             }
         };
-        self.end = walk.offset;
-        let segment = Segment::new(opening.key, base, self.end, size_bytes, Some(index));
+        self.end = scanner.offset;
+        let segment = Segment::new(opener.key, base, self.end, size_bytes, Some(index));
         self.segments.push(Arc::new(segment));
-        Ok(stop)
+        Ok(outcome)
     }
 
     /// Adds an epoch to the history, if that is being rebuilt. Epochs never decrease from one batch
     /// to the next.
-    fn note_epoch(&mut self, epoch: LeaderEpoch, offset: Offset) {
+    fn record_epoch(&mut self, epoch: LeaderEpoch, offset: Offset) {
         if self.epochs.is_none() && self.rebuilt_epochs.last() < Some(epoch) {
             self.rebuilt_epochs.begin(epoch, offset);
         }
     }
 
     /// Truncates a segment file and records that in the report.
-    pub(super) fn cut(
+    pub(super) fn truncate_segment(
         &mut self,
         file: &dyn DiskFile,
         base: Offset,
@@ -379,15 +383,15 @@ impl<'a> Recovery<'a> {
         len: u64,
         offset: Offset,
     ) -> Result<(), LogError> {
-        let path = files::at_offset(self.opening.key, base, LOG);
-        self.report_cut(file, &path, position..len, offset)?;
+        let path = files::offset_path(self.opener.key, base, LOG);
+        self.report_truncation(file, &path, position..len, offset)?;
         file.truncate(position)
             .map_err(LogError::io("truncate", &path))?;
         self.changed = true;
         Ok(())
     }
 
-    fn report_cut(
+    fn report_truncation(
         &mut self,
         file: &dyn DiskFile,
         path: &Path,
@@ -407,29 +411,35 @@ impl<'a> Recovery<'a> {
             nonzero_bytes += read.iter().filter(|&&byte| byte != 0).count() as u64;
             position += got as u64;
         }
-        let cut = self.report.cut.get_or_insert(Cut {
+        let truncation = self.report.truncation.get_or_insert(TailTruncation {
             offset,
             bytes: 0,
             nonzero_bytes: 0,
         });
-        cut.offset = cut.offset.min(offset);
-        cut.bytes += range.end - range.start;
-        cut.nonzero_bytes += nonzero_bytes;
+        truncation.offset = truncation.offset.min(offset);
+        truncation.bytes += range.end - range.start;
+        truncation.nonzero_bytes += nonzero_bytes;
         Ok(())
     }
 
     /// Removes the segments from index `at` on. They are above the mark and do not continue the
     /// valid log.
-    pub(super) fn drop_from(&mut self, at: usize) -> Result<(), LogError> {
+    pub(super) fn remove_segments_from(&mut self, at: usize) -> Result<(), LogError> {
         let offset = self.end.max(self.mark);
-        let env = &self.opening.env;
-        let dropped: Vec<Found> = self.found.drain(at..).collect();
+        let env = &self.opener.env;
+        let dropped: Vec<SegmentFile> = self.segment_files.drain(at..).collect();
         // Remove the last first, so that a crash leaves no gap.
-        for found in dropped.iter().rev() {
-            let segment = Segment::new(self.opening.key, found.base, found.base, 0, None);
+        for segment_file in dropped.iter().rev() {
+            let segment = Segment::new(
+                self.opener.key,
+                segment_file.base,
+                segment_file.base,
+                0,
+                None,
+            );
             let file = segment.open(env)?;
-            if found.len > 0 {
-                self.report_cut(&*file, &segment.log_path(), 0..found.len, offset)?;
+            if segment_file.len > 0 {
+                self.report_truncation(&*file, &segment.log_path(), 0..segment_file.len, offset)?;
             }
             segment.remove_files(env)?;
             self.changed = true;
@@ -439,19 +449,19 @@ impl<'a> Recovery<'a> {
 
     /// Restores the producer state at the start of the scan.
     fn restore_producers(&mut self, scan_from: usize) -> Result<(), LogError> {
-        let Some(&Found { base, .. }) = self.found.get(scan_from) else {
+        let Some(&SegmentFile { base, .. }) = self.segment_files.get(scan_from) else {
             return Ok(());
         };
-        let opening = self.opening;
+        let opener = self.opener;
         let replay = Replay {
-            env: &opening.env,
-            key: opening.key,
-            producers_max: opening.config.producers_max,
+            env: &opener.env,
+            key: opener.key,
+            producers_max: opener.config.producers_max,
             segments: &self.segments,
             epochs: self.epochs.as_ref(),
             append_times: &self.append_times,
         };
-        let (producers, from) = replay.producers(&opening.names.producers, base)?;
+        let (producers, from) = replay.producers(&opener.files.producers, base)?;
         // Overwrite the state from earlier segments that had to be scanned: the replay has covered
         // them too.
         self.producers = producers;

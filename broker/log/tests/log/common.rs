@@ -2,8 +2,8 @@
 
 use headwater_log::sim::SimDisk;
 use headwater_log::{
-    Appended, FileCache, Journal, JournalLimits, JournalReport, Log, LogConfig, LogEnv, LogView,
-    MarkStore, Now, PartitionKey, RecoveryReport,
+    AppendedBatch, FileCache, Journal, JournalLimits, JournalReport, Log, LogConfig, LogEnv,
+    LogView, MarkStore, Now, PartitionKey, RecoveryReport,
 };
 use headwater_record::{
     Batch, BatchBuilder, Compression, LeaderEpoch, Offset, ProducerIdentity, Record, batches,
@@ -68,19 +68,19 @@ fn fill(builder: &mut BatchBuilder, records: usize, salt: i64) {
     }
 }
 
-pub(crate) struct Bench {
+pub(crate) struct Fixture {
     pub(crate) disk: SimDisk,
     pub(crate) env: LogEnv,
     /// The journal's replay report from opening.
     pub(crate) replayed: JournalReport,
 }
 
-impl Bench {
-    pub(crate) fn new() -> Bench {
-        Bench::on(SimDisk::new(1))
+impl Fixture {
+    pub(crate) fn new() -> Fixture {
+        Fixture::on(SimDisk::new(1))
     }
 
-    pub(crate) fn on(disk: SimDisk) -> Bench {
+    pub(crate) fn on(disk: SimDisk) -> Fixture {
         let shared: Arc<dyn headwater_log::Disk> = Arc::new(disk.clone());
         let marks = MarkStore::open(Arc::clone(&shared), 1).unwrap();
         let opened = Journal::open(Arc::clone(&shared), &marks, 1, JOURNAL_LIMITS, 7);
@@ -91,7 +91,7 @@ impl Bench {
             files: Arc::new(FileCache::new(8)),
             disk: shared,
         };
-        Bench {
+        Fixture {
             disk,
             env,
             replayed,
@@ -101,7 +101,7 @@ impl Bench {
     /// Opens a new log with epoch 5 started.
     pub(crate) fn open(&self, config: LogConfig) -> Log {
         let (mut log, _) = self.reopen(config, false);
-        self.begin(&mut log, 5);
+        self.start_epoch(&mut log, 5);
         log
     }
 
@@ -109,13 +109,13 @@ impl Bench {
         Log::open(&self.env, KEY, config, NOW, clean).unwrap()
     }
 
-    pub(crate) fn begin(&self, log: &mut Log, epoch: u32) {
+    pub(crate) fn start_epoch(&self, log: &mut Log, epoch: u32) {
         let job = log.begin_epoch(LeaderEpoch(epoch));
         job.run().unwrap();
         log.epoch_begun(LeaderEpoch(epoch));
     }
 
-    pub(crate) fn append(&self, log: &mut Log, batch: &Batch) -> Appended {
+    pub(crate) fn append(&self, log: &mut Log, batch: &Batch) -> AppendedBatch {
         let epoch = log.last_epoch().unwrap();
         log.append(batch, epoch, NOW).unwrap()
     }

@@ -1,7 +1,7 @@
 //! Crashes after every disk call of a history that uses every operation, and again during each
 //! recovery.
 
-use crate::common::{Bench, KEY, NOW, batch_of_values, config, is_exhaustive, values};
+use crate::common::{Fixture, KEY, NOW, batch_of_values, config, is_exhaustive, values};
 use headwater_log::sim::{SimDisk, Survival};
 use headwater_log::{Log, Now};
 use headwater_record::{LeaderEpoch, Offset};
@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 /// The guarantees that must hold after a crash at this moment.
 #[derive(Clone, Debug, Default)]
-struct Promise {
+struct Guarantees {
     /// All records below this offset must be present.
     synced: u64,
     /// No record was ever appended at or above this offset.
@@ -24,29 +24,31 @@ struct Promise {
 }
 
 struct History {
-    bench: Bench,
+    fixture: Fixture,
     log: Option<Log>,
-    promise: Promise,
+    guarantees: Guarantees,
     /// The disk after each call, with the guarantees that hold throughout that call.
-    images: Vec<(SimDisk, Promise)>,
+    images: Vec<(SimDisk, Guarantees)>,
     now: Now,
     next_value: u64,
 }
 
 impl History {
-    fn begin() -> History {
-        let bench = Bench::new();
-        bench.disk.keep_images();
-        let log = Log::open(&bench.env, KEY, config(), NOW, false).unwrap().0;
+    fn new() -> History {
+        let fixture = Fixture::new();
+        fixture.disk.record_snapshots();
+        let log = Log::open(&fixture.env, KEY, config(), NOW, false)
+            .unwrap()
+            .0;
         let mut history = History {
-            bench,
+            fixture,
             log: Some(log),
-            promise: Promise::default(),
+            guarantees: Guarantees::default(),
             images: Vec::new(),
             now: NOW,
             next_value: 0,
         };
-        history.keep();
+        history.collect_images();
         history
     }
 
@@ -55,16 +57,18 @@ impl History {
     }
 
     /// Collects the images of the last operation, with the guarantees that held during it.
-    fn keep(&mut self) {
-        let images = self.bench.disk.take_images();
-        let promised = images.into_iter().map(|disk| (disk, self.promise.clone()));
-        self.images.extend(promised);
+    fn collect_images(&mut self) {
+        let images = self.fixture.disk.take_snapshots();
+        let with_guarantees = images
+            .into_iter()
+            .map(|disk| (disk, self.guarantees.clone()));
+        self.images.extend(with_guarantees);
     }
 
     fn epoch(&mut self, epoch: u32) {
         let log = self.log.as_mut().unwrap();
-        self.bench.begin(log, epoch);
-        self.keep();
+        self.fixture.start_epoch(log, epoch);
+        self.collect_images();
     }
 
     fn append(&mut self, batches: usize) {
@@ -73,75 +77,75 @@ impl History {
             self.next_value += 3;
             self.now.wall_ms += 30_000;
             let end = self.log().end().get() as usize;
-            self.promise.values.resize(end + 3, BTreeSet::new());
+            self.guarantees.values.resize(end + 3, BTreeSet::new());
             for (at, value) in values.iter().enumerate() {
-                self.promise.values[end + at].insert(*value);
+                self.guarantees.values[end + at].insert(*value);
             }
-            self.promise.end_max = self.promise.end_max.max(end as u64 + 3);
+            self.guarantees.end_max = self.guarantees.end_max.max(end as u64 + 3);
             let (epoch, now) = (self.log().last_epoch().unwrap(), self.now);
             self.log()
                 .append(&batch_of_values(&values), epoch, now)
                 .unwrap();
-            self.keep();
+            self.collect_images();
         }
     }
 
     fn sync(&mut self) {
         let log = self.log.as_mut().unwrap();
-        self.bench.sync(log);
+        self.fixture.sync(log);
         let end = log.end().get();
-        self.keep();
-        self.promise.synced = end;
+        self.collect_images();
+        self.guarantees.synced = end;
     }
 
     fn truncate(&mut self, end: u64) {
-        self.promise.synced = self.promise.synced.min(end);
+        self.guarantees.synced = self.guarantees.synced.min(end);
         self.log().truncate(Offset::new(end)).unwrap();
-        self.keep();
-        self.promise.values.truncate(end as usize);
-        self.promise.end_max = end;
+        self.collect_images();
+        self.guarantees.values.truncate(end as usize);
+        self.guarantees.end_max = end;
     }
 
     fn delete(&mut self, start: u64) {
-        self.promise.start_max = start;
-        self.promise.local_max = self.promise.local_max.max(start);
+        self.guarantees.start_max = start;
+        self.guarantees.local_max = self.guarantees.local_max.max(start);
         let job = self.log().advance_start(Offset::new(start)).unwrap();
         job.run().unwrap();
-        self.keep();
-        self.promise.start_min = start;
-        self.promise.local_min = self.promise.local_min.max(start);
+        self.collect_images();
+        self.guarantees.start_min = start;
+        self.guarantees.local_min = self.guarantees.local_min.max(start);
         while self.log().reclaim(1).unwrap() {}
-        self.keep();
+        self.collect_images();
     }
 
     /// Drops the local copies of all sealed segments below `to`, as if they were tiered.
     fn drop_local(&mut self, to: u64) {
         let job = self.log().drop_local(Offset::new(to)).unwrap();
-        self.promise.local_max = job.local_start.get();
+        self.guarantees.local_max = job.local_start.get();
         // Nothing may be reclaimed before the job has run.
         self.log().reclaim(usize::MAX).unwrap();
-        self.keep();
+        self.collect_images();
         job.run().unwrap();
-        self.keep();
-        self.promise.local_min = job.local_start.get();
+        self.collect_images();
+        self.guarantees.local_min = job.local_start.get();
         while self.log().reclaim(1).unwrap() {}
-        self.keep();
+        self.collect_images();
     }
 
     fn stop(&mut self) {
         let end = self.log().end().get();
         self.log.take().unwrap().close().unwrap();
-        self.keep();
-        self.promise.synced = end;
-        let (log, report) = Log::open(&self.bench.env, KEY, config(), self.now, true).unwrap();
+        self.collect_images();
+        self.guarantees.synced = end;
+        let (log, report) = Log::open(&self.fixture.env, KEY, config(), self.now, true).unwrap();
         assert_eq!(report.scanned_bytes, 0);
         self.log = Some(log);
-        self.keep();
+        self.collect_images();
     }
 
     /// Runs every log operation, and returns all crash images.
-    fn everything() -> Vec<(SimDisk, Promise)> {
-        let mut history = History::begin();
+    fn run_all_operations() -> Vec<(SimDisk, Guarantees)> {
+        let mut history = History::new();
         history.epoch(1);
         history.append(20);
         history.sync();
@@ -188,9 +192,9 @@ impl History {
     }
 }
 
-fn check(disk: SimDisk, promise: &Promise, clean: bool, context: &str) -> Log {
-    let bench = Bench::on(disk);
-    let (mut log, report) = Log::open(&bench.env, KEY, config(), NOW, clean).unwrap();
+fn check(disk: SimDisk, guarantees: &Guarantees, clean: bool, context: &str) -> Log {
+    let fixture = Fixture::on(disk);
+    let (mut log, report) = Log::open(&fixture.env, KEY, config(), NOW, clean).unwrap();
     assert_eq!(report.damaged, [], "{context}: {report:?}");
     assert!(
         !report.epochs_rebuilt && !report.mark_lost && !report.start_lost,
@@ -198,32 +202,32 @@ fn check(disk: SimDisk, promise: &Promise, clean: bool, context: &str) -> Log {
     );
     let (start, end) = (log.log_start().get(), log.end().get());
     assert!(
-        promise.start_min <= start && start <= promise.start_max,
+        guarantees.start_min <= start && start <= guarantees.start_max,
         "{context}: start {start}"
     );
     assert!(
-        promise.synced <= end && end <= promise.end_max,
-        "{context}: end {end}, {promise:?}"
+        guarantees.synced <= end && end <= guarantees.end_max,
+        "{context}: end {end}, {guarantees:?}"
     );
     let local = log.local_start().get();
     assert!(
-        promise.local_min.max(start) <= local && local <= promise.local_max,
-        "{context}: local start {local}, {promise:?}"
+        guarantees.local_min.max(start) <= local && local <= guarantees.local_max,
+        "{context}: local start {local}, {guarantees:?}"
     );
     assert_eq!(log.synced_end(), log.end());
-    check_values(&log, promise, context);
+    check_values(&log, guarantees, context);
     // The log accepts appends and can be synced again.
     let epoch = LeaderEpoch(100);
     log.begin_epoch(epoch).run().unwrap();
     log.epoch_begun(epoch);
     log.append(&batch_of_values(&[999_999]), epoch, NOW)
         .unwrap();
-    bench.sync(&mut log);
+    fixture.sync(&mut log);
     assert_eq!(log.end().get(), end + 1);
     log
 }
 
-fn check_values(log: &Log, promise: &Promise, context: &str) {
+fn check_values(log: &Log, guarantees: &Guarantees, context: &str) {
     let view = log.view();
     let mut next = view.local_start().get();
     while next < view.end().get() {
@@ -233,7 +237,7 @@ fn check_values(log: &Log, promise: &Promise, context: &str) {
                 continue;
             }
             assert_eq!(offset, next, "{context}: not dense");
-            let allowed = &promise.values[offset as usize];
+            let allowed = &guarantees.values[offset as usize];
             assert!(
                 allowed.contains(&value),
                 "{context}: phantom {value} at {offset}"
@@ -252,44 +256,44 @@ fn survivals(seeds: u64) -> impl Iterator<Item = Survival> {
 }
 
 #[test]
-fn power_loss_after_any_call_keeps_what_was_synced_and_invents_nothing() {
-    let images = History::everything();
+fn power_loss_after_any_call_keeps_synced_records_and_invents_none() {
+    let images = History::run_all_operations();
     assert!(images.len() > 300, "{} images", images.len());
     let (stride, seeds) = if is_exhaustive() { (1, 40) } else { (3, 2) };
-    for (at, (disk, promise)) in images.iter().enumerate().step_by(stride) {
+    for (at, (disk, guarantees)) in images.iter().enumerate().step_by(stride) {
         for survival in survivals(seeds) {
             let context = format!("image {at}, {survival:?}");
-            check(disk.crash(survival), promise, false, &context);
+            check(disk.crash(survival), guarantees, false, &context);
         }
     }
 }
 
 #[test]
 fn power_loss_during_recovery_loses_nothing_more() {
-    let images = History::everything();
+    let images = History::run_all_operations();
     let (stride, seeds) = if is_exhaustive() { (3, 3) } else { (41, 1) };
-    for (at, (disk, promise)) in images.iter().enumerate().step_by(stride) {
+    for (at, (disk, guarantees)) in images.iter().enumerate().step_by(stride) {
         // A killed process leaves its unsynced writes in the page cache.
         let killed = [("killed".to_owned(), disk.snapshot())];
         let lost = survivals(seeds).map(|survival| (format!("{survival:?}"), disk.crash(survival)));
         for (survival, crashed) in killed.into_iter().chain(lost) {
-            crashed.keep_images();
-            let bench = Bench::on(crashed.clone());
-            let (log, _) = Log::open(&bench.env, KEY, config(), NOW, false).unwrap();
+            crashed.record_snapshots();
+            let fixture = Fixture::on(crashed.clone());
+            let (log, _) = Log::open(&fixture.env, KEY, config(), NOW, false).unwrap();
             let recovered_end = log.end().get();
-            let mut again = crashed.take_images();
-            again.push(crashed);
-            let last = again.len() - 1;
-            for (call, disk) in again.into_iter().enumerate() {
+            let mut recovery_images = crashed.take_snapshots();
+            recovery_images.push(crashed);
+            let last = recovery_images.len() - 1;
+            for (call, disk) in recovery_images.into_iter().enumerate() {
                 let context = format!("image {at}, {survival}, recovery call {call}");
                 // Records that recovery reported as synced must survive.
-                let mut promise = promise.clone();
+                let mut guarantees = guarantees.clone();
                 if call == last {
-                    promise.synced = recovered_end;
+                    guarantees.synced = recovered_end;
                 }
                 check(
                     disk.crash(Survival::Seeded(call as u64)),
-                    &promise,
+                    &guarantees,
                     false,
                     &context,
                 );
@@ -299,14 +303,14 @@ fn power_loss_during_recovery_loses_nothing_more() {
 }
 
 #[test]
-fn what_is_synced_stays_though_the_log_was_closed_empty_before() {
-    let bench = Bench::new();
-    bench.reopen(config(), false).0.close().unwrap();
-    let (mut log, _) = bench.reopen(config(), true);
-    bench.begin(&mut log, 5);
-    bench.append(&mut log, &batch_of_values(&[1, 2, 3]));
-    bench.sync(&mut log);
-    let after = Bench::on(bench.disk.crash(Survival::Nothing));
+fn synced_records_survive_after_an_earlier_clean_close_of_the_empty_log() {
+    let fixture = Fixture::new();
+    fixture.reopen(config(), false).0.close().unwrap();
+    let (mut log, _) = fixture.reopen(config(), true);
+    fixture.start_epoch(&mut log, 5);
+    fixture.append(&mut log, &batch_of_values(&[1, 2, 3]));
+    fixture.sync(&mut log);
+    let after = Fixture::on(fixture.disk.crash(Survival::Nothing));
     let (log, report) = after.reopen(config(), false);
     assert_eq!((log.end(), report.damaged), (Offset::new(3), Vec::new()));
 }

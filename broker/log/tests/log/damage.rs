@@ -6,7 +6,7 @@
 //! `HEADWATER_EXHAUSTIVE=1` tests every byte instead of a sample.
 
 use crate::common::{
-    Bench, KEY, NOW, batch_of, batch_of_values, config, is_exhaustive, offsets, values,
+    Fixture, KEY, NOW, batch_of, batch_of_values, config, is_exhaustive, offsets, values,
 };
 use headwater_log::planted::{self, Bug};
 use headwater_log::sim::{SimDisk, Survival};
@@ -27,16 +27,16 @@ const AFTER: Now = Now {
 
 /// The location of one batch in the undamaged log.
 #[derive(Clone, Debug)]
-struct Placed {
+struct BatchLocation {
     file: PathBuf,
     bytes: Range<u64>,
     offsets: Range<u64>,
 }
 
-struct Scene {
+struct Scenario {
     disk: SimDisk,
     config: LogConfig,
-    batches: Vec<Placed>,
+    batches: Vec<BatchLocation>,
     /// Indexed by offset.
     values: Vec<u64>,
     log_start: u64,
@@ -48,26 +48,26 @@ struct Scene {
 #[derive(Clone, Copy, Debug)]
 enum Damage {
     Flip(u64, u8),
-    Cut(u64),
+    Truncate(u64),
 }
 
 /// The result of reading a log: values by offset, and lost ranges.
 #[derive(Debug, PartialEq, Eq)]
-struct Reading {
+struct ReadResult {
     values: Vec<(u64, u64)>,
     lost: Vec<Range<u64>>,
 }
 
-impl Scene {
+impl Scenario {
     /// Builds four segments, the last larger than 64 KiB, with three epochs, two producers and a
     /// log start inside a batch. With `tail`, the last ten batches are not synced.
-    fn new(tail: bool, closed: bool) -> Scene {
-        let bench = Bench::new();
+    fn new(tail: bool, closed: bool) -> Scenario {
+        let fixture = Fixture::new();
         let mut settings = config();
         settings.segment_bytes = 6_000;
         settings.segment_ms = u64::MAX;
         settings.index_interval_bytes = 1_000;
-        let mut log = bench.open(settings.clone());
+        let mut log = fixture.open(settings.clone());
         let mut all = Vec::new();
         let mut now = NOW;
         let mut sequence = 0;
@@ -76,14 +76,14 @@ impl Scene {
             now.wall_ms += 20_000;
             now.monotonic_ms += 20_000;
             if n == 100 || n == 400 {
-                bench.begin(&mut log, 6 + n as u32);
+                fixture.start_epoch(&mut log, 6 + n as u32);
             }
             if n == 200 {
                 settings.segment_bytes = 1 << 20;
                 log.set_config(settings.clone());
             }
             if n == 810 {
-                bench.sync(&mut log);
+                fixture.sync(&mut log);
                 mark = log.end().get();
             }
             let values: Vec<u64> = (0..n % 4 + 1).map(|i| n * 10 + i).collect();
@@ -109,16 +109,16 @@ impl Scene {
             .run()
             .unwrap();
         if !tail {
-            bench.sync(&mut log);
+            fixture.sync(&mut log);
             mark = log.end().get();
         }
         let end = log.end().get();
         if closed {
             log.close().unwrap();
         }
-        let disk = bench.disk.crash(Survival::Everything);
-        Scene {
-            batches: placed(&disk),
+        let disk = fixture.disk.crash(Survival::Everything);
+        Scenario {
+            batches: batch_locations(&disk),
             disk,
             config: settings,
             values: all,
@@ -146,11 +146,11 @@ impl Scene {
         };
         for byte in (first..len).step_by(stride as usize) {
             let flip = Damage::Flip(byte, (byte / stride % 8) as u8);
-            for damage in [flip, Damage::Cut(byte)] {
+            for damage in [flip, Damage::Truncate(byte)] {
                 let disk = self.disk.snapshot();
                 match damage {
                     Damage::Flip(byte, bit) => disk.corrupt(file, byte, bit),
-                    Damage::Cut(len) => disk.truncate(file, len),
+                    Damage::Truncate(len) => disk.truncate(file, len),
                 }
                 check(&disk, damage);
             }
@@ -159,7 +159,7 @@ impl Scene {
 
     fn open(&self, disk: &SimDisk, clean: bool) -> (Log, RecoveryReport) {
         Log::open(
-            &Bench::on(disk.clone()).env,
+            &Fixture::on(disk.clone()).env,
             KEY,
             self.config.clone(),
             AFTER,
@@ -169,11 +169,11 @@ impl Scene {
     }
 
     /// The expected read result when these ranges are lost and the log ends at `end`.
-    fn expected(&self, lost: &[Range<u64>], end: u64) -> Reading {
+    fn expected(&self, lost: &[Range<u64>], end: u64) -> ReadResult {
         let offsets = self.log_start..end;
         let is_lost = |offset: &u64| lost.iter().any(|range| range.contains(offset));
         let alive = offsets.filter(|offset| !is_lost(offset));
-        Reading {
+        ReadResult {
             values: alive
                 .map(|offset| (offset, self.values[offset as usize]))
                 .collect(),
@@ -181,7 +181,7 @@ impl Scene {
         }
     }
 
-    fn hit(&self, file: &Path, byte: u64) -> &Placed {
+    fn batch_at(&self, file: &Path, byte: u64) -> &BatchLocation {
         let mut batches = self.batches.iter();
         batches
             .find(|batch| batch.file == *file && batch.bytes.contains(&byte))
@@ -195,7 +195,7 @@ impl Scene {
     }
 }
 
-fn placed(disk: &SimDisk) -> Vec<Placed> {
+fn batch_locations(disk: &SimDisk) -> Vec<BatchLocation> {
     let mut batches = Vec::new();
     for (file, bytes) in disk.files() {
         if file.extension().is_none_or(|extension| extension != "log") {
@@ -204,7 +204,7 @@ fn placed(disk: &SimDisk) -> Vec<Placed> {
         let mut at = 0;
         while at < bytes.len() {
             let header = BatchHeader::decode(&bytes[at..]).unwrap();
-            batches.push(Placed {
+            batches.push(BatchLocation {
                 file: file.clone(),
                 bytes: at as u64..(at + header.size_bytes) as u64,
                 offsets: header.base_offset.get()..header.end_offset().get(),
@@ -216,9 +216,9 @@ fn placed(disk: &SimDisk) -> Vec<Placed> {
 }
 
 /// Reads the whole log, skipping lost ranges.
-fn read_all(log: &Log) -> Reading {
+fn read_all(log: &Log) -> ReadResult {
     let view = log.view();
-    let mut reading = Reading {
+    let mut result = ReadResult {
         values: Vec::new(),
         lost: Vec::new(),
     };
@@ -228,20 +228,20 @@ fn read_all(log: &Log) -> Reading {
             Ok(slice) => {
                 assert!(slice.next_offset > from);
                 let read = values(&slice.bytes).into_iter();
-                reading
+                result
                     .values
                     .extend(read.filter(|&(offset, _)| offset >= from.get()));
                 from = slice.next_offset;
             }
             Err(LogError::DataLoss { range }) => {
                 assert!(range.contains(&from), "read from {from}, lost {range:?}");
-                reading.lost.push(range.start.get()..range.end.get());
+                result.lost.push(range.start.get()..range.end.get());
                 from = range.end;
             }
             Err(error) => panic!("{error}"),
         }
     }
-    reading
+    result
 }
 
 fn is_segment(path: &str) -> bool {
@@ -250,31 +250,31 @@ fn is_segment(path: &str) -> bool {
 
 #[test]
 fn damage_below_the_mark_loses_exactly_what_it_hit() {
-    let scene = Scene::new(false, true);
-    for (file, len) in scene.files(is_segment) {
-        scene.damage_each(&file, len, 25, |disk, damage| {
+    let scenario = Scenario::new(false, true);
+    for (file, len) in scenario.files(is_segment) {
+        scenario.damage_each(&file, len, 25, |disk, damage| {
             for clean in [true, false] {
                 let context = format!("{} {damage:?} clean {clean}", file.display());
-                let (log, report) = scene.open(disk, clean);
+                let (log, report) = scenario.open(disk, clean);
                 let lost = match damage {
-                    Damage::Flip(byte, _) => scene.hit(&file, byte).offsets.clone(),
-                    Damage::Cut(len) => {
-                        let end = scene.next_base(&file).unwrap_or(scene.end);
-                        scene.hit(&file, len).offsets.start..end
+                    Damage::Flip(byte, _) => scenario.batch_at(&file, byte).offsets.clone(),
+                    Damage::Truncate(len) => {
+                        let end = scenario.next_base(&file).unwrap_or(scenario.end);
+                        scenario.batch_at(&file, len).offsets.start..end
                     }
                 };
-                let lost = lost.start.max(scene.log_start)..lost.end;
+                let lost = lost.start.max(scenario.log_start)..lost.end;
                 let lost: Vec<_> = (lost.start < lost.end)
                     .then_some(lost)
                     .into_iter()
                     .collect();
-                assert_eq!(report.cut, None, "{context}");
+                assert_eq!(report.truncation, None, "{context}");
                 assert_eq!(
                     read_all(&log),
-                    scene.expected(&lost, scene.end),
+                    scenario.expected(&lost, scenario.end),
                     "{context}"
                 );
-                assert_eq!(log.end().get(), scene.end, "{context}");
+                assert_eq!(log.end().get(), scenario.end, "{context}");
                 let damaged = log.damaged().into_iter();
                 let damaged: Vec<_> = damaged.map(|r| r.start.get()..r.end.get()).collect();
                 assert_eq!(damaged, lost, "{context}");
@@ -285,34 +285,38 @@ fn damage_below_the_mark_loses_exactly_what_it_hit() {
 
 #[test]
 fn damage_above_the_mark_ends_the_log_with_a_report() {
-    let scene = Scene::new(true, false);
-    let (file, len) = scene.files(is_segment).pop().unwrap();
-    let mark = scene
+    let scenario = Scenario::new(true, false);
+    let (file, len) = scenario.files(is_segment).pop().unwrap();
+    let mark = scenario
         .batches
         .iter()
-        .find(|batch| batch.offsets.start == scene.mark)
+        .find(|batch| batch.offsets.start == scenario.mark)
         .unwrap();
     let above = mark.bytes.start;
     let stride = if is_exhaustive() { 1 } else { 7 };
     for byte in (above..len).step_by(stride) {
-        for damage in [Damage::Flip(byte, (byte % 8) as u8), Damage::Cut(byte)] {
-            let disk = scene.disk.snapshot();
-            let (kept, cut) = match damage {
+        for damage in [Damage::Flip(byte, (byte % 8) as u8), Damage::Truncate(byte)] {
+            let disk = scenario.disk.snapshot();
+            let (expected_end, cut) = match damage {
                 Damage::Flip(byte, bit) => {
                     disk.corrupt(&file, byte, bit);
-                    let hit = scene.hit(&file, byte);
+                    let hit = scenario.batch_at(&file, byte);
                     (hit.offsets.start, len - hit.bytes.start)
                 }
-                Damage::Cut(byte) => {
+                Damage::Truncate(byte) => {
                     disk.truncate(&file, byte);
-                    let hit = scene.hit(&file, byte);
+                    let hit = scenario.batch_at(&file, byte);
                     (hit.offsets.start, byte - hit.bytes.start)
                 }
             };
-            let (log, report) = scene.open(&disk, false);
-            assert_eq!(read_all(&log), scene.expected(&[], kept), "{damage:?}");
-            let reported = report.cut.map_or(0, |cut| {
-                assert_eq!(cut.offset.get(), kept);
+            let (log, report) = scenario.open(&disk, false);
+            assert_eq!(
+                read_all(&log),
+                scenario.expected(&[], expected_end),
+                "{damage:?}"
+            );
+            let reported = report.truncation.map_or(0, |cut| {
+                assert_eq!(cut.offset.get(), expected_end);
                 assert!(cut.nonzero_bytes > 0 || cut.bytes < 8);
                 cut.bytes
             });
@@ -323,29 +327,33 @@ fn damage_above_the_mark_ends_the_log_with_a_report() {
 }
 
 #[test]
-fn what_recovery_kept_counts_as_synced_from_then_on() {
-    let scene = Scene::new(true, false);
-    let bench = Bench::on(scene.disk.snapshot());
-    let opened = Log::open(&bench.env, KEY, scene.config.clone(), AFTER, false);
-    assert_eq!(opened.unwrap().0.synced_end().get(), scene.end);
-    bench.env.marks.sync(bench.env.marks.shard_of(KEY)).unwrap();
-    let hit = &scene.batches[815];
-    assert!(hit.offsets.start > scene.mark);
-    bench.disk.corrupt(&hit.file, hit.bytes.start + 40, 1);
-    let (log, report) = scene.open(&bench.disk, false);
-    assert_eq!(report.cut, None);
+fn recovered_records_count_as_synced() {
+    let scenario = Scenario::new(true, false);
+    let fixture = Fixture::on(scenario.disk.snapshot());
+    let opened = Log::open(&fixture.env, KEY, scenario.config.clone(), AFTER, false);
+    assert_eq!(opened.unwrap().0.synced_end().get(), scenario.end);
+    fixture
+        .env
+        .marks
+        .sync(fixture.env.marks.shard_of(KEY))
+        .unwrap();
+    let hit = &scenario.batches[815];
+    assert!(hit.offsets.start > scenario.mark);
+    fixture.disk.corrupt(&hit.file, hit.bytes.start + 40, 1);
+    let (log, report) = scenario.open(&fixture.disk, false);
+    assert_eq!(report.truncation, None);
     assert_eq!(
         read_all(&log),
-        scene.expected(std::slice::from_ref(&hit.offsets), scene.end)
+        scenario.expected(std::slice::from_ref(&hit.offsets), scenario.end)
     );
 }
 
 #[test]
-fn a_batch_within_a_record_is_not_taken_for_one_of_ours() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
+fn batch_nested_in_a_record_is_not_mistaken_for_a_log_batch() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
     let epoch = log.last_epoch().unwrap();
-    bench.append(&mut log, &batch_of_values(&[1]));
+    fixture.append(&mut log, &batch_of_values(&[1]));
     // Exactly what the scan would look for if the enclosing batch were damaged.
     let inner = batch_of_values(&[666]).stamped(Offset::new(2), epoch);
     let mut builder = BatchBuilder::new(Compression::None);
@@ -356,14 +364,14 @@ fn a_batch_within_a_record_is_not_taken_for_one_of_ours() {
         };
         builder.push(&record).unwrap();
     }
-    bench.append(&mut log, &builder.build().unwrap());
-    bench.append(&mut log, &batch_of_values(&[5, 6]));
-    bench.sync(&mut log);
-    let outer = placed(&bench.disk).swap_remove(1);
+    fixture.append(&mut log, &builder.build().unwrap());
+    fixture.append(&mut log, &batch_of_values(&[5, 6]));
+    fixture.sync(&mut log);
+    let outer = batch_locations(&fixture.disk).swap_remove(1);
     for byte in outer.bytes.start..outer.bytes.start + 17 {
-        let disk = bench.disk.snapshot();
+        let disk = fixture.disk.snapshot();
         disk.corrupt(&outer.file, byte, 2);
-        let (log, _) = Log::open(&Bench::on(disk).env, KEY, config(), NOW, false).unwrap();
+        let (log, _) = Log::open(&Fixture::on(disk).env, KEY, config(), NOW, false).unwrap();
         let reading = read_all(&log);
         assert_eq!(reading.values, [(0, 1), (4, 5), (5, 6)], "byte {byte}");
         assert_eq!(
@@ -374,23 +382,23 @@ fn a_batch_within_a_record_is_not_taken_for_one_of_ours() {
 }
 
 #[test]
-fn zeros_behind_the_last_batch_are_trimmed() {
-    let scene = Scene::new(false, false);
-    let (file, len) = scene.files(is_segment).pop().unwrap();
+fn zeros_after_the_last_batch_are_trimmed() {
+    let scenario = Scenario::new(false, false);
+    let (file, len) = scenario.files(is_segment).pop().unwrap();
     for zeros in [1, 16, 61, 5_000] {
-        let disk = scene.disk.snapshot();
+        let disk = scenario.disk.snapshot();
         disk.truncate(&file, len + zeros);
-        let (log, report) = scene.open(&disk, false);
-        let cut = report.cut.unwrap();
-        assert_eq!((cut.bytes, cut.nonzero_bytes), (zeros, 0));
-        assert_eq!(read_all(&log), scene.expected(&[], scene.end));
+        let (log, report) = scenario.open(&disk, false);
+        let truncation = report.truncation.unwrap();
+        assert_eq!((truncation.bytes, truncation.nonzero_bytes), (zeros, 0));
+        assert_eq!(read_all(&log), scenario.expected(&[], scenario.end));
         assert_eq!(disk.read(&file).unwrap().len() as u64, len);
     }
 }
 
 #[test]
-fn a_damaged_index_changes_no_answer() {
-    let scene = Scene::new(false, true);
+fn damaged_index_changes_no_result() {
+    let scenario = Scenario::new(false, true);
     let times = |log: &Log| -> Vec<Option<u64>> {
         let view = log.view();
         let find = |ms| view.find_time(ms, Offset::MAX, 1 << 20).unwrap();
@@ -399,14 +407,18 @@ fn a_damaged_index_changes_no_answer() {
             .map(|ms| find(ms).map(|(offset, _)| offset.get()))
             .collect()
     };
-    let expected_times = times(&scene.open(&scene.disk, true).0);
-    for (file, len) in scene.files(|path| path.ends_with("index")) {
-        scene.damage_each(&file, len, 6, |disk, damage| {
+    let expected_times = times(&scenario.open(&scenario.disk, true).0);
+    for (file, len) in scenario.files(|path| path.ends_with("index")) {
+        scenario.damage_each(&file, len, 6, |disk, damage| {
             for clean in [true, false] {
                 let context = format!("{} {damage:?} clean {clean}", file.display());
-                let (log, report) = scene.open(disk, clean);
+                let (log, report) = scenario.open(disk, clean);
                 assert_eq!(times(&log), expected_times, "{context}");
-                assert_eq!(read_all(&log), scene.expected(&[], scene.end), "{context}");
+                assert_eq!(
+                    read_all(&log),
+                    scenario.expected(&[], scenario.end),
+                    "{context}"
+                );
                 assert_eq!(report.damaged, [], "{context}");
             }
         });
@@ -414,46 +426,50 @@ fn a_damaged_index_changes_no_answer() {
 }
 
 #[test]
-fn an_index_that_leads_astray_is_not_believed() {
-    const HEAD_BYTES: usize = 52;
-    let scene = Scene::new(false, true);
-    for (file, len) in scene.files(|path| path.ends_with(".index")) {
-        let mut bytes = scene.disk.read(&file).unwrap();
-        for entry in bytes[HEAD_BYTES..].chunks_mut(12) {
+fn index_with_wrong_positions_is_not_trusted() {
+    const HEADER_BYTES: usize = 52;
+    let scenario = Scenario::new(false, true);
+    for (file, len) in scenario.files(|path| path.ends_with(".index")) {
+        let mut bytes = scenario.disk.read(&file).unwrap();
+        for entry in bytes[HEADER_BYTES..].chunks_mut(12) {
             // One byte past the batch's start, with a valid checksum.
             let position = u32::from_le_bytes(entry[4..8].try_into().unwrap()) + 1;
             entry[4..8].copy_from_slice(&position.to_le_bytes());
             let crc = crc32c::crc32c(&entry[..8]);
             entry[8..].copy_from_slice(&crc.to_le_bytes());
         }
-        assert!(len as usize > HEAD_BYTES);
-        let disk = scene.disk.snapshot();
+        assert!(len as usize > HEADER_BYTES);
+        let disk = scenario.disk.snapshot();
         disk.put(&file, &bytes);
-        let (log, _) = scene.open(&disk, true);
-        assert_eq!(read_all(&log), scene.expected(&[], scene.end));
+        let (log, _) = scenario.open(&disk, true);
+        assert_eq!(read_all(&log), scenario.expected(&[], scenario.end));
         assert_eq!(log.damaged(), []);
     }
 }
 
 #[test]
-fn a_damaged_epochs_file_is_made_anew() {
-    let scene = Scene::new(false, true);
-    let files = scene.files(|path| path.ends_with("epochs"));
+fn damaged_epochs_file_is_rebuilt() {
+    let scenario = Scenario::new(false, true);
+    let files = scenario.files(|path| path.ends_with("epochs"));
     assert_eq!(files.len(), 1);
     for (file, len) in files {
-        scene.damage_each(&file, len, 30, |disk, damage| {
+        scenario.damage_each(&file, len, 30, |disk, damage| {
             for clean in [true, false] {
                 let disk = &disk.snapshot();
-                let (log, report) = scene.open(disk, clean);
+                let (log, report) = scenario.open(disk, clean);
                 assert!(report.epochs_rebuilt, "{damage:?}");
-                assert_eq!(read_all(&log), scene.expected(&[], scene.end), "{damage:?}");
-                let first_end = scene.batches[100].offsets.start;
+                assert_eq!(
+                    read_all(&log),
+                    scenario.expected(&[], scenario.end),
+                    "{damage:?}"
+                );
+                let first_end = scenario.batches[100].offsets.start;
                 assert_eq!(
                     log.epoch_end(LeaderEpoch(5)),
                     Some((LeaderEpoch(5), Offset::new(first_end)))
                 );
                 assert_eq!(log.last_epoch(), Some(LeaderEpoch(406)));
-                let (_, report) = scene.open(disk, false);
+                let (_, report) = scenario.open(disk, false);
                 assert!(!report.epochs_rebuilt, "once is enough");
             }
         });
@@ -462,37 +478,44 @@ fn a_damaged_epochs_file_is_made_anew() {
 
 #[test]
 fn a_damaged_mark_file_loses_nothing() {
-    let scene = Scene::new(true, false);
-    for (file, len) in scene.files(|path| path.starts_with("marks")) {
-        scene.damage_each(&file, len, 40, |disk, damage| {
-            let (log, _) = scene.open(disk, false);
-            assert_eq!(read_all(&log), scene.expected(&[], scene.end), "{damage:?}");
+    let scenario = Scenario::new(true, false);
+    for (file, len) in scenario.files(|path| path.starts_with("marks")) {
+        scenario.damage_each(&file, len, 40, |disk, damage| {
+            let (log, _) = scenario.open(disk, false);
+            assert_eq!(
+                read_all(&log),
+                scenario.expected(&[], scenario.end),
+                "{damage:?}"
+            );
         });
     }
 }
 
 #[test]
-fn with_the_mark_lost_damage_is_not_cut_away() {
-    let scene = Scene::new(true, false);
-    let (marks, len) = scene.files(|path| path.starts_with("marks")).pop().unwrap();
-    let (file, _) = scene.files(is_segment).pop().unwrap();
-    let hit = scene.batches[500].clone();
+fn damage_is_not_truncated_when_the_mark_is_lost() {
+    let scenario = Scenario::new(true, false);
+    let (marks, len) = scenario
+        .files(|path| path.starts_with("marks"))
+        .pop()
+        .unwrap();
+    let (file, _) = scenario.files(is_segment).pop().unwrap();
+    let hit = scenario.batches[500].clone();
     assert_eq!(hit.file, file);
-    let disk = scene.disk.snapshot();
+    let disk = scenario.disk.snapshot();
     for slot in (0..len).step_by(64) {
         disk.corrupt(&marks, slot + 20, 0);
     }
     disk.corrupt(&file, hit.bytes.start + 30, 3);
-    let (log, report) = scene.open(&disk, false);
+    let (log, report) = scenario.open(&disk, false);
     assert!(report.mark_lost);
-    assert_eq!(report.cut, None);
+    assert_eq!(report.truncation, None);
     let lost = [hit.offsets.clone()];
-    assert_eq!(read_all(&log), scene.expected(&lost, scene.end));
+    assert_eq!(read_all(&log), scenario.expected(&lost, scenario.end));
 }
 
 #[test]
-fn a_damaged_producer_snapshot_changes_no_answer() {
-    let scene = Scene::new(false, true);
+fn damaged_producer_snapshot_changes_no_result() {
+    let scenario = Scenario::new(false, true);
     let checks = |log: &Log| -> Vec<ProducerCheck> {
         let identity = |base_sequence| ProducerIdentity {
             id: 77,
@@ -504,25 +527,25 @@ fn a_damaged_producer_snapshot_changes_no_answer() {
             .map(|at| log.check_producer(&batch_of(identity(at), 1, 0), NOW))
             .collect()
     };
-    let expected = checks(&scene.open(&scene.disk, true).0);
-    let files = scene.files(|path| path.ends_with(".producers"));
+    let expected = checks(&scenario.open(&scenario.disk, true).0);
+    let files = scenario.files(|path| path.ends_with(".producers"));
     assert!(files.len() >= 2);
     for (file, len) in files {
-        scene.damage_each(&file, len, 12, |disk, damage| {
+        scenario.damage_each(&file, len, 12, |disk, damage| {
             for clean in [true, false] {
-                let (log, _) = scene.open(disk, clean);
+                let (log, _) = scenario.open(disk, clean);
                 assert_eq!(checks(&log), expected, "{} {damage:?}", file.display());
-                assert_eq!(read_all(&log), scene.expected(&[], scene.end));
+                assert_eq!(read_all(&log), scenario.expected(&[], scenario.end));
             }
         });
     }
 }
 
 #[test]
-fn damaged_append_times_make_retention_later_at_most() {
-    let scene = Scene::new(false, true);
+fn damaged_append_times_can_only_delay_retention() {
+    let scenario = Scenario::new(false, true);
     let plan = |log: &mut Log, kept_ms: u64| {
-        let mut config = scene.config.clone();
+        let mut config = scenario.config.clone();
         config.retention_ms = Some(kept_ms);
         log.set_config(config);
         log.retention_plan(AFTER, log.end())
@@ -530,16 +553,16 @@ fn damaged_append_times_make_retention_later_at_most() {
     let kept = [
         100_000, 12_500_000, 13_500_000, 14_500_000, 15_500_000, 20_000_000,
     ];
-    let mut whole = scene.open(&scene.disk, true).0;
-    let expected: Vec<_> = kept.iter().map(|&ms| plan(&mut whole, ms)).collect();
+    let mut intact = scenario.open(&scenario.disk, true).0;
+    let expected: Vec<_> = kept.iter().map(|&ms| plan(&mut intact, ms)).collect();
     assert!(
         expected.is_sorted_by(|a, b| a >= b) && expected[1] > expected[3],
         "{expected:?}"
     );
-    for (file, len) in scene.files(|path| path.ends_with("append-times")) {
-        scene.damage_each(&file, len, 40, |disk, damage| {
+    for (file, len) in scenario.files(|path| path.ends_with("append-times")) {
+        scenario.damage_each(&file, len, 40, |disk, damage| {
             for clean in [true, false] {
-                let (mut log, _) = scene.open(disk, clean);
+                let (mut log, _) = scenario.open(disk, clean);
                 for (&kept_ms, &expected) in kept.iter().zip(&expected) {
                     let planned = plan(&mut log, kept_ms);
                     assert!(
@@ -547,7 +570,7 @@ fn damaged_append_times_make_retention_later_at_most() {
                         "{damage:?} clean {clean}: {planned:?} > {expected:?} at {kept_ms}"
                     );
                 }
-                assert_eq!(read_all(&log), scene.expected(&[], scene.end));
+                assert_eq!(read_all(&log), scenario.expected(&[], scenario.end));
             }
         });
     }
@@ -555,34 +578,38 @@ fn damaged_append_times_make_retention_later_at_most() {
 
 #[test]
 fn a_damaged_log_start_is_found_in_its_copy_or_reported() {
-    let scene = Scene::new(false, true);
-    let files = scene.files(|path| path.ends_with("start"));
+    let scenario = Scenario::new(false, true);
+    let files = scenario.files(|path| path.ends_with("start"));
     assert_eq!(files.len(), 1);
     for (file, len) in files {
-        scene.damage_each(&file, len, 48, |disk, damage| {
-            let (log, report) = scene.open(disk, false);
+        scenario.damage_each(&file, len, 48, |disk, damage| {
+            let (log, report) = scenario.open(disk, false);
             let copies = match damage {
                 Damage::Flip(..) => 1,
-                Damage::Cut(byte) => byte / (len / 2),
+                Damage::Truncate(byte) => byte / (len / 2),
             };
-            let start = if copies > 0 { scene.log_start } else { 0 };
+            let start = if copies > 0 { scenario.log_start } else { 0 };
             assert_eq!(log.log_start().get(), start, "{damage:?}");
             assert_eq!(report.start_lost, copies == 0, "{damage:?}");
-            let (log, _) = scene.open(disk, true);
-            assert!(log.log_start().get() <= scene.log_start);
+            let (log, _) = scenario.open(disk, true);
+            assert!(log.log_start().get() <= scenario.log_start);
         });
     }
 }
 
 #[test]
-fn a_damaged_state_file_changes_no_answer() {
-    let scene = Scene::new(false, true);
-    let files = scene.files(|path| path.ends_with("state"));
+fn damaged_state_file_changes_no_result() {
+    let scenario = Scenario::new(false, true);
+    let files = scenario.files(|path| path.ends_with("state"));
     assert_eq!(files.len(), 1);
     for (file, len) in files {
-        scene.damage_each(&file, len, 40, |disk, damage| {
-            let (log, report) = scene.open(disk, true);
-            assert_eq!(read_all(&log), scene.expected(&[], scene.end), "{damage:?}");
+        scenario.damage_each(&file, len, 40, |disk, damage| {
+            let (log, report) = scenario.open(disk, true);
+            assert_eq!(
+                read_all(&log),
+                scenario.expected(&[], scenario.end),
+                "{damage:?}"
+            );
             assert!(report.scanned_bytes > 0, "the damaged file was trusted");
         });
     }
@@ -590,22 +617,22 @@ fn a_damaged_state_file_changes_no_answer() {
 
 #[test]
 fn a_missing_segment_is_lost_and_nothing_else() {
-    let scene = Scene::new(false, true);
-    for (file, _) in scene.files(is_segment) {
-        let disk = scene.disk.snapshot();
+    let scenario = Scenario::new(false, true);
+    for (file, _) in scenario.files(is_segment) {
+        let disk = scenario.disk.snapshot();
         headwater_log::Disk::remove_file(&disk, &file).unwrap();
         for clean in [true, false] {
-            let (log, report) = scene.open(&disk, clean);
-            let base = scene
+            let (log, report) = scenario.open(&disk, clean);
+            let base = scenario
                 .batches
                 .iter()
                 .find(|batch| batch.file == file)
                 .unwrap();
-            let end = scene.next_base(&file).unwrap_or(scene.end);
-            let lost = base.offsets.start.max(scene.log_start)..end;
+            let end = scenario.next_base(&file).unwrap_or(scenario.end);
+            let lost = base.offsets.start.max(scenario.log_start)..end;
             let expected = Offset::new(lost.start)..Offset::new(lost.end);
             assert_eq!(report.damaged, [expected], "{}", file.display());
-            assert_eq!(read_all(&log), scene.expected(&[lost], scene.end));
+            assert_eq!(read_all(&log), scenario.expected(&[lost], scenario.end));
         }
     }
 }
@@ -625,7 +652,7 @@ fn batch_of_lengths(lengths: &[usize]) -> Batch {
 }
 
 #[test]
-fn an_index_of_other_batches_of_the_same_length_is_not_believed() {
+fn stale_index_of_a_segment_with_the_same_length_is_not_trusted() {
     let two = batch_of_lengths(&[300, 300]);
     let same_length =
         |&length: &usize| batch_of_lengths(&[length]).bytes().len() == two.bytes().len();
@@ -635,12 +662,12 @@ fn an_index_of_other_batches_of_the_same_length_is_not_believed() {
         ..config()
     };
     let written = |first: &Batch| {
-        let bench = Bench::new();
-        let mut log = bench.open(small.clone());
-        bench.append(&mut log, first);
-        bench.append(&mut log, &two);
-        bench.sync(&mut log);
-        bench.disk.clone()
+        let fixture = Fixture::new();
+        let mut log = fixture.open(small.clone());
+        fixture.append(&mut log, first);
+        fixture.append(&mut log, &two);
+        fixture.sync(&mut log);
+        fixture.disk.clone()
     };
     // A crash after a truncation can restore the index that the segment had when it held another
     // batch.
@@ -650,11 +677,11 @@ fn an_index_of_other_batches_of_the_same_length_is_not_believed() {
         disk.put(&path, &old.read(&path).unwrap());
     }
     planted::plant(Some(Bug::TrustOldIndex));
-    let (_, believed) = Bench::on(disk.snapshot()).reopen(small.clone(), false);
+    let (_, trusting) = Fixture::on(disk.snapshot()).reopen(small.clone(), false);
     planted::plant(None);
-    assert_ne!(believed.damaged, [], "the stale index lists fewer records");
-    let bench = Bench::on(disk);
-    let (log, report) = bench.reopen(small, false);
+    assert_ne!(trusting.damaged, [], "the stale index lists fewer records");
+    let fixture = Fixture::on(disk);
+    let (log, report) = fixture.reopen(small, false);
     assert_eq!(report.damaged, []);
     assert_eq!(offsets(&log.view()), [0, 1, 2, 3]);
 }

@@ -1,6 +1,6 @@
 //! Failing and full disks.
 
-use crate::common::{Bench, KEY, NOW, batch, batch_of_values, config, offsets};
+use crate::common::{Fixture, KEY, NOW, batch, batch_of_values, config, offsets};
 use headwater_log::sim::{Fault, SimOp, Survival};
 use headwater_log::{Log, LogError};
 use headwater_record::{LeaderEpoch, Offset};
@@ -8,17 +8,19 @@ use headwater_record::{LeaderEpoch, Offset};
 const EPOCH: LeaderEpoch = LeaderEpoch(5);
 
 #[test]
-fn after_a_failed_write_nothing_is_appended_any_more() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
-    bench.append(&mut log, &batch(3, 0));
-    let fault = bench.disk.inject(Fault::once(SimOp::Write).on_path(".log"));
+fn after_a_failed_write_nothing_more_is_appended() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
+    fixture.append(&mut log, &batch(3, 0));
+    let fault = fixture
+        .disk
+        .inject(Fault::once(SimOp::Write).on_path(".log"));
     let error = log.append(&batch(2, 1), EPOCH, NOW).unwrap_err();
     assert!(
         matches!(error, LogError::Io { .. }) && !error.is_full(),
         "{error}"
     );
-    assert_eq!(bench.disk.struck(fault), 1);
+    assert_eq!(fixture.disk.trigger_count(fault), 1);
     let error = log.append(&batch(2, 1), EPOCH, NOW).unwrap_err();
     assert!(matches!(error, LogError::Failed), "{error}");
     assert_eq!(log.end(), Offset::new(3));
@@ -26,13 +28,13 @@ fn after_a_failed_write_nothing_is_appended_any_more() {
 }
 
 #[test]
-fn an_append_to_a_full_disk_leaves_nothing_behind_and_may_be_tried_again() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
-    let mut refused = 0;
+fn an_append_to_a_full_disk_leaves_nothing_behind_and_can_be_retried() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
+    let mut rejected = 0;
     let mut free = 0;
-    while refused < 200 {
-        bench.disk.set_capacity(free);
+    while rejected < 200 {
+        fixture.disk.set_capacity(free);
         let end = log.end();
         match log.append(&batch(3, 0), EPOCH, NOW) {
             Ok(appended) => assert_eq!(appended.base_offset, end),
@@ -40,11 +42,11 @@ fn an_append_to_a_full_disk_leaves_nothing_behind_and_may_be_tried_again() {
                 assert!(error.is_full(), "{error}");
                 assert_eq!(log.end(), end);
                 assert_eq!(
-                    segment_bytes(&bench),
+                    segment_bytes(&fixture),
                     log.size_bytes(),
                     "nothing is left behind"
                 );
-                refused += 1;
+                rejected += 1;
                 free += 977;
             }
         }
@@ -53,43 +55,43 @@ fn an_append_to_a_full_disk_leaves_nothing_behind_and_may_be_tried_again() {
         log.segment_count() > 3,
         "segment rolls also hit the full disk"
     );
-    bench.disk.set_capacity(u64::MAX);
-    bench.append(&mut log, &batch(1, 1));
-    bench.sync(&mut log);
+    fixture.disk.set_capacity(u64::MAX);
+    fixture.append(&mut log, &batch(1, 1));
+    fixture.sync(&mut log);
     let end = log.end();
-    let (log, report) = bench.reopen(config(), false);
-    assert_eq!(report.cut, None);
+    let (log, report) = fixture.reopen(config(), false);
+    assert_eq!(report.truncation, None);
     assert_eq!(offsets(&log.view()), (0..end.get()).collect::<Vec<_>>());
 }
 
 #[test]
-fn a_write_that_a_full_disk_cut_short_is_cut_back() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
-    bench.append(&mut log, &batch(3, 0));
+fn a_partial_write_on_a_full_disk_is_truncated() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
+    fixture.append(&mut log, &batch(3, 0));
     let fault = Fault::once(SimOp::Write).on_path(".log").full();
-    let fault = bench.disk.inject(fault);
+    let fault = fixture.disk.inject(fault);
     let error = log.append(&batch(30, 1), EPOCH, NOW).unwrap_err();
     assert!(error.is_full(), "{error}");
-    assert_eq!(bench.disk.struck(fault), 1);
-    assert_eq!(segment_bytes(&bench), log.size_bytes());
-    bench.append(&mut log, &batch(1, 2));
+    assert_eq!(fixture.disk.trigger_count(fault), 1);
+    assert_eq!(segment_bytes(&fixture), log.size_bytes());
+    fixture.append(&mut log, &batch(1, 2));
     assert_eq!(offsets(&log.view()), [0, 1, 2, 3]);
 }
 
-fn segment_bytes(bench: &Bench) -> u64 {
-    let files = bench.disk.files().into_iter();
+fn segment_bytes(fixture: &Fixture) -> u64 {
+    let files = fixture.disk.files().into_iter();
     let segments = files.filter(|(path, _)| path.extension().is_some_and(|kind| kind == "log"));
     segments.map(|(_, bytes)| bytes.len() as u64).sum()
 }
 
 #[test]
 fn a_failed_sync_is_an_error_of_its_job() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
     for op in [SimOp::Sync, SimOp::SyncDir] {
-        bench.append(&mut log, &batch(3, 0));
-        bench.disk.inject(Fault::once(op));
+        fixture.append(&mut log, &batch(3, 0));
+        fixture.disk.inject(Fault::once(op));
         let job = log.sync_job().unwrap();
         assert!(matches!(
             job.run(),
@@ -100,33 +102,33 @@ fn a_failed_sync_is_an_error_of_its_job() {
 }
 
 #[test]
-fn whatever_call_fails_the_synced_records_are_there_afterwards() {
+fn synced_records_survive_a_failure_of_any_disk_call() {
     let ops = [
         SimOp::Open,
         SimOp::Read,
         SimOp::Write,
         SimOp::Sync,
         SimOp::Truncate,
-        SimOp::Look,
+        SimOp::Stat,
         SimOp::Rename,
         SimOp::Remove,
         SimOp::SyncDir,
     ];
     for op in ops {
         for calls in 0.. {
-            let bench = Bench::new();
-            let mut log = bench.open(config());
-            let fault = bench.disk.inject(Fault::once(op).after(calls));
+            let fixture = Fixture::new();
+            let mut log = fixture.open(config());
+            let fault = fixture.disk.inject(Fault::once(op).after(calls));
             let (mut synced, mut end_max) = (0, 0);
-            let result = run(&bench, &mut log, &mut synced, &mut end_max);
-            let struck = bench.disk.struck(fault);
+            let result = run(&fixture, &mut log, &mut synced, &mut end_max);
+            let fault_hits = fixture.disk.trigger_count(fault);
             drop(log);
             for survival in [
                 Survival::Nothing,
                 Survival::Everything,
                 Survival::Seeded(calls),
             ] {
-                let crashed = Bench::on(bench.disk.crash(survival));
+                let crashed = Fixture::on(fixture.disk.crash(survival));
                 let (log, report) = crashed.reopen(config(), false);
                 let context = format!("{op:?} {calls} {survival:?} {result:?} {report:?}");
                 assert_eq!(report.damaged, [], "{context}");
@@ -138,7 +140,7 @@ fn whatever_call_fails_the_synced_records_are_there_afterwards() {
                 let expected: Vec<u64> = (log.local_start().get()..end).collect();
                 assert!(offsets(&log.view()).ends_with(&expected), "{context}");
             }
-            if struck == 0 {
+            if fault_hits == 0 {
                 break;
             }
         }
@@ -146,7 +148,12 @@ fn whatever_call_fails_the_synced_records_are_there_afterwards() {
 }
 
 /// Runs a mix of all operations, and stops at the first error, as the broker does.
-fn run(bench: &Bench, log: &mut Log, synced: &mut u64, end_max: &mut u64) -> Result<(), LogError> {
+fn run(
+    fixture: &Fixture,
+    log: &mut Log,
+    synced: &mut u64,
+    end_max: &mut u64,
+) -> Result<(), LogError> {
     let mut epoch = EPOCH;
     for n in 0..80 {
         *end_max = (*end_max).max(log.end().get() + 3);
@@ -156,10 +163,10 @@ fn run(bench: &Bench, log: &mut Log, synced: &mut u64, end_max: &mut u64) -> Res
         {
             job.run()?;
             log.synced(job.end);
-            bench
+            fixture
                 .env
                 .marks
-                .write(bench.env.marks.shard_of(KEY), &[(KEY, job.end)])?;
+                .write(fixture.env.marks.shard_of(KEY), &[(KEY, job.end)])?;
             *synced = job.end.get();
         }
         if n == 35 || n == 65 {

@@ -1,7 +1,7 @@
 //! The journal makes appends to several partitions durable. A crash after any disk call loses no
 //! confirmed record, and truncated records never reappear.
 
-use crate::common::{Bench, JOURNAL_LIMITS, NOW, batch_of_values, config, is_exhaustive, values};
+use crate::common::{Fixture, JOURNAL_LIMITS, NOW, batch_of_values, config, is_exhaustive, values};
 use headwater_log::sim::{Fault, SimDisk, SimOp, Survival};
 use headwater_log::{
     Journal, JournalLimits, Log, LogConfig, LogError, MarkState, MarkStore, PartitionKey, SyncJob,
@@ -22,35 +22,35 @@ fn key(index: usize) -> PartitionKey {
 
 /// The state that recovery must find: each partition's values, and how many of them are confirmed.
 #[derive(Clone, Debug, Default)]
-struct Promise {
+struct Expected {
     values: Vec<Vec<u64>>,
     confirmed: Vec<usize>,
     /// The partition and offset of a truncation in progress. The log may end there or at its
     /// previous end.
-    cut_to: Option<(usize, usize)>,
+    truncating_to: Option<(usize, usize)>,
 }
 
 struct History {
-    bench: Bench,
+    fixture: Fixture,
     logs: Vec<Log>,
-    promise: Promise,
-    images: Vec<(SimDisk, Promise)>,
+    expected: Expected,
+    images: Vec<(SimDisk, Expected)>,
     next_value: u64,
     journaled: usize,
     checkpoints: usize,
 }
 
 impl History {
-    fn begin() -> History {
-        let bench = Bench::new();
-        bench.disk.keep_images();
+    fn new() -> History {
+        let fixture = Fixture::new();
+        fixture.disk.record_snapshots();
         let mut history = History {
-            bench,
+            fixture,
             logs: Vec::new(),
-            promise: Promise {
+            expected: Expected {
                 values: vec![Vec::new(); PARTITIONS],
                 confirmed: vec![0; PARTITIONS],
-                cut_to: None,
+                truncating_to: None,
             },
             images: Vec::new(),
             next_value: 0,
@@ -59,28 +59,28 @@ impl History {
         };
         for index in 0..PARTITIONS {
             let (mut log, _) =
-                Log::open(&history.bench.env, key(index), config(), NOW, false).unwrap();
-            history.bench.begin(&mut log, 5);
+                Log::open(&history.fixture.env, key(index), config(), NOW, false).unwrap();
+            history.fixture.start_epoch(&mut log, 5);
             history.logs.push(log);
         }
-        history.keep();
+        history.collect_images();
         history
     }
 
-    fn keep(&mut self) {
-        let images = self.bench.disk.take_images();
+    fn collect_images(&mut self) {
+        let images = self.fixture.disk.take_snapshots();
         self.images
-            .extend(images.into_iter().map(|disk| (disk, self.promise.clone())));
+            .extend(images.into_iter().map(|disk| (disk, self.expected.clone())));
     }
 
     fn append(&mut self, index: usize, batches: usize) {
         for _ in 0..batches {
             let values: Vec<u64> = (0..3).map(|n| self.next_value + n).collect();
             self.next_value += 3;
-            self.promise.values[index].extend(&values);
-            self.bench
+            self.expected.values[index].extend(&values);
+            self.fixture
                 .append(&mut self.logs[index], &batch_of_values(&values));
-            self.keep();
+            self.collect_images();
         }
     }
 
@@ -90,20 +90,20 @@ impl History {
         let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
             jobs.iter().partition(|job| job.journal_bytes().is_some());
         large.iter().for_each(|job| job.run().unwrap());
-        let env = self.bench.env.clone();
+        let env = self.fixture.env.clone();
         if env.journal.write(0, &small).unwrap() {
             self.journaled += small.len();
         } else {
             small.iter().for_each(|job| job.run().unwrap());
         }
-        self.keep();
+        self.collect_images();
         for job in &jobs {
             let index = job.key.index as usize;
             self.logs[index].synced(job.end);
-            self.promise.confirmed[index] = job.end.get() as usize;
+            self.expected.confirmed[index] = job.end.get() as usize;
             env.marks.write(0, &[(job.key, job.end)]).unwrap();
         }
-        self.keep();
+        self.collect_images();
         self.checkpoint(false);
     }
 
@@ -115,28 +115,28 @@ impl History {
         }
     }
 
-    fn checkpoint(&mut self, long: bool) {
-        let env = self.bench.env.clone();
-        if let Some(checkpoint) = env.journal.begin_checkpoint(0, long) {
+    fn checkpoint(&mut self, is_overdue: bool) {
+        let env = self.fixture.env.clone();
+        if let Some(checkpoint) = env.journal.begin_checkpoint(0, is_overdue) {
             checkpoint.sync(0, 2).unwrap();
             checkpoint.sync(1, 2).unwrap();
             checkpoint.finish(&env.marks).unwrap();
             self.checkpoints += 1;
-            self.keep();
+            self.collect_images();
         }
     }
 
     fn truncate(&mut self, index: usize, end: usize) {
-        let confirmed = &mut self.promise.confirmed[index];
+        let confirmed = &mut self.expected.confirmed[index];
         *confirmed = end.min(*confirmed);
-        self.promise.cut_to = Some((index, end));
+        self.expected.truncating_to = Some((index, end));
         self.logs[index].truncate(Offset::new(end as u64)).unwrap();
-        self.keep();
-        self.promise.cut_to = None;
-        self.promise.values[index].truncate(end);
+        self.collect_images();
+        self.expected.truncating_to = None;
+        self.expected.values[index].truncate(end);
         let epoch = self.logs[index].last_epoch().map_or(5, |epoch| epoch.0) + 1;
-        self.bench.begin(&mut self.logs[index], epoch);
-        self.keep();
+        self.fixture.start_epoch(&mut self.logs[index], epoch);
+        self.collect_images();
     }
 
     fn delete(&mut self, index: usize, start: u64) {
@@ -144,25 +144,30 @@ impl History {
         let job = self.logs[index].advance_start(Offset::new(start)).unwrap();
         job.run().unwrap();
         while self.logs[index].reclaim(1).unwrap() {}
-        self.keep();
+        self.collect_images();
     }
 
     fn stop(&mut self) {
         for log in std::mem::take(&mut self.logs) {
             log.close().unwrap();
         }
-        let env = &self.bench.env;
+        let env = &self.fixture.env;
         env.journal.close(0, &env.marks).unwrap();
         env.marks.sync(0).unwrap();
-        self.keep();
-        for (confirmed, values) in self.promise.confirmed.iter_mut().zip(&self.promise.values) {
+        self.collect_images();
+        for (confirmed, values) in self
+            .expected
+            .confirmed
+            .iter_mut()
+            .zip(&self.expected.values)
+        {
             *confirmed = values.len();
         }
     }
 }
 
 fn history() -> History {
-    let mut history = History::begin();
+    let mut history = History::new();
     for round in 0..30 {
         for index in 0..PARTITIONS {
             // Now and then one partition is idle, and once one gets more than a segment holds.
@@ -178,7 +183,7 @@ fn history() -> History {
         }
         history.round();
         if round == 4 {
-            let end = history.promise.values[2].len() - 6;
+            let end = history.expected.values[2].len() - 6;
             history.truncate(2, end);
         }
         if round == 8 {
@@ -193,25 +198,25 @@ fn history() -> History {
 }
 
 /// Recovers from a crash, and returns the offsets and values of each partition.
-fn recover(disk: SimDisk, promise: &Promise, what: &str) -> Vec<Vec<(u64, u64)>> {
-    let bench = Bench::on(disk);
-    assert_eq!(bench.replayed.frames_lost, 0, "{what}");
+fn recover(disk: SimDisk, state: &Expected, context: &str) -> Vec<Vec<(u64, u64)>> {
+    let fixture = Fixture::on(disk);
+    assert_eq!(fixture.replayed.frames_lost, 0, "{context}");
     let mut all = Vec::new();
-    for (index, expected) in promise.values.iter().enumerate() {
-        let (log, report) = Log::open(&bench.env, key(index), config(), NOW, false).unwrap();
-        assert_eq!(report.damaged, [], "{what}, partition {index}");
-        let (end, confirmed) = (log.end().get() as usize, promise.confirmed[index]);
+    for (index, expected) in state.values.iter().enumerate() {
+        let (log, report) = Log::open(&fixture.env, key(index), config(), NOW, false).unwrap();
+        assert_eq!(report.damaged, [], "{context}, partition {index}");
+        let (end, confirmed) = (log.end().get() as usize, state.confirmed[index]);
         assert!(
             confirmed <= end,
-            "{what}: {index} ends at {end} before {confirmed}"
+            "{context}: {index} ends at {end} before {confirmed}"
         );
-        let may_end = match promise.cut_to {
-            Some((cut, to)) if cut == index => expected.len().max(to),
+        let end_max = match state.truncating_to {
+            Some((truncated, to)) if truncated == index => expected.len().max(to),
             _ => expected.len(),
         };
         assert!(
-            end <= may_end,
-            "{what}: {index} ends at {end}, not {may_end}"
+            end <= end_max,
+            "{context}: {index} ends at {end}, not {end_max}"
         );
         let mut found = Vec::new();
         let (view, mut from) = (log.view(), log.local_start());
@@ -223,7 +228,7 @@ fn recover(disk: SimDisk, promise: &Promise, what: &str) -> Vec<Vec<(u64, u64)>>
         for (offset, value) in &found {
             assert_eq!(
                 expected[*offset as usize], *value,
-                "{what}: {index} at {offset}"
+                "{context}: {index} at {offset}"
             );
         }
         all.push(found);
@@ -232,7 +237,7 @@ fn recover(disk: SimDisk, promise: &Promise, what: &str) -> Vec<Vec<(u64, u64)>>
 }
 
 #[test]
-fn nothing_confirmed_is_lost_and_nothing_cut_comes_back_wherever_it_crashes() {
+fn no_crash_loses_confirmed_records_or_revives_truncated_ones() {
     let mut history = history();
     history.stop();
     assert!(
@@ -247,28 +252,28 @@ fn nothing_confirmed_is_lost_and_nothing_cut_comes_back_wherever_it_crashes() {
     );
     let step = if is_exhaustive() { 1 } else { 7 };
     let mut replayed = 0;
-    for (at, (disk, promise)) in history.images.iter().enumerate().step_by(step) {
+    for (at, (disk, state)) in history.images.iter().enumerate().step_by(step) {
         let survivals = [
             Survival::Nothing,
             Survival::Everything,
             Survival::Seeded(at as u64),
         ];
         for survival in survivals {
-            let what = format!("image {at}, {survival:?}");
+            let context = format!("image {at}, {survival:?}");
             let crashed = disk.crash(survival);
-            let first = recover(crashed.snapshot(), promise, &what);
-            replayed += Bench::on(crashed.snapshot()).replayed.frames;
+            let first = recover(crashed.snapshot(), state, &context);
+            replayed += Fixture::on(crashed.snapshot()).replayed.frames;
             // Crash again during the replay. A second replay gives the same result.
             let second = crashed.snapshot();
-            second.keep_images();
+            second.record_snapshots();
             let shared: Arc<dyn headwater_log::Disk> = Arc::new(second.clone());
             let marks = MarkStore::open(Arc::clone(&shared), 1).unwrap();
             Journal::open(shared, &marks, 1, JOURNAL_LIMITS, 8).unwrap();
-            let images = second.take_images();
+            let images = second.take_snapshots();
             let pick = if is_exhaustive() { usize::MAX } else { 4 };
             for (n, image) in images.iter().rev().take(pick).enumerate() {
-                let what = format!("{what}, call {n} from the end of the replay");
-                let after = recover(image.crash(survival), promise, &what);
+                let context = format!("{context}, call {n} from the end of the replay");
+                let after = recover(image.crash(survival), state, &context);
                 assert_eq!(after.len(), first.len());
             }
         }
@@ -277,21 +282,21 @@ fn nothing_confirmed_is_lost_and_nothing_cut_comes_back_wherever_it_crashes() {
 }
 
 #[test]
-fn a_clean_stop_leaves_the_journal_nothing_to_do() {
+fn a_clean_shutdown_leaves_nothing_to_replay() {
     let mut history = history();
     history.stop();
-    let disk = history.bench.disk.crash(Survival::Nothing);
-    assert_eq!(Bench::on(disk).replayed, Default::default());
+    let disk = history.fixture.disk.crash(Survival::Nothing);
+    assert_eq!(Fixture::on(disk).replayed, Default::default());
 }
 
 #[test]
-fn a_frame_that_is_damaged_is_missed_and_costs_what_it_alone_held() {
-    let mut history = History::begin();
+fn a_damaged_frame_is_reported_and_loses_only_its_own_records() {
+    let mut history = History::new();
     history.rounds(6);
     let path = Path::new("journal/shard-0-0");
     // The first round synced the segment files directly, because their names were new. Corrupt the
     // second frame.
-    let disk = history.bench.disk.crash(Survival::Nothing);
+    let disk = history.fixture.disk.crash(Survival::Nothing);
     let bytes = disk.read(path).unwrap();
     let frames: Vec<usize> = (64..bytes.len() - 64)
         .step_by(64)
@@ -301,31 +306,34 @@ fn a_frame_that_is_damaged_is_missed_and_costs_what_it_alone_held() {
     assert!(!Journal::has_lost_frames(&disk).unwrap());
     disk.corrupt(path, frames[1] as u64 + 100, 3);
     assert!(Journal::has_lost_frames(&disk).unwrap());
-    let bench = Bench::on(disk);
-    assert_eq!((bench.replayed.frames, bench.replayed.frames_lost), (4, 1));
+    let fixture = Fixture::on(disk);
+    assert_eq!(
+        (fixture.replayed.frames, fixture.replayed.frames_lost),
+        (4, 1)
+    );
     for index in 0..PARTITIONS {
-        let (log, report) = Log::open(&bench.env, key(index), config(), NOW, false).unwrap();
+        let (log, report) = Log::open(&fixture.env, key(index), config(), NOW, false).unwrap();
         assert_eq!(log.end().get(), 18);
         assert_eq!(report.damaged, [Offset::new(6)..Offset::new(9)], "{index}");
     }
 }
 
 #[test]
-fn a_block_whose_first_head_is_damaged_is_read_by_its_second() {
-    let mut history = History::begin();
+fn a_block_with_a_damaged_first_header_is_read_using_the_second() {
+    let mut history = History::new();
     history.rounds(3);
-    let disk = history.bench.disk.crash(Survival::Nothing);
+    let disk = history.fixture.disk.crash(Survival::Nothing);
     disk.corrupt(Path::new("journal/shard-0-0"), 9, 1);
     disk.corrupt(Path::new("journal/shard-0-1"), 9, 1);
-    let found = recover(disk, &history.promise, "both first heads");
+    let found = recover(disk, &history.expected, "both first heads");
     assert!(found.iter().all(|values| values.len() == 9));
 }
 
 #[test]
-fn records_that_look_like_frames_of_a_journal_are_not_taken_for_any() {
-    let mut history = History::begin();
+fn records_that_look_like_journal_frames_are_not_replayed() {
+    let mut history = History::new();
     history.rounds(2);
-    let disk = history.bench.disk.crash(Survival::Nothing);
+    let disk = history.fixture.disk.crash(Survival::Nothing);
     let path = Path::new("journal/shard-0-0");
     let mut bytes = disk.read(path).unwrap();
     // A frame of another journal, after a torn one, that marks all earlier frames as obsolete.
@@ -336,27 +344,27 @@ fn records_that_look_like_frames_of_a_journal_are_not_taken_for_any() {
     let crc = crc32c::crc32c(&bytes[2048 + 4..2048 + 64]);
     bytes[2048..2052].copy_from_slice(&crc.to_le_bytes());
     disk.put(path, &bytes);
-    let found = recover(disk, &history.promise, "a frame of somebody else");
+    let found = recover(disk, &history.expected, "a frame of somebody else");
     assert!(found.iter().all(|values| values.len() == 6));
 }
 
 #[test]
-fn a_journal_that_cannot_sync_takes_no_more_work() {
-    let mut history = History::begin();
+fn a_journal_accepts_no_more_work_after_a_failed_sync() {
+    let mut history = History::new();
     history.rounds(2);
     let fault = history
-        .bench
+        .fixture
         .disk
         .inject(Fault::once(SimOp::Sync).on_path("journal"));
     history.append(0, 1);
     let job = history.logs[0].sync_job().unwrap();
-    let env = &history.bench.env;
+    let env = &history.fixture.env;
     assert!(matches!(
         env.journal.write(0, &[&job]),
         Err(LogError::Io { .. })
     ));
-    assert_eq!(history.bench.disk.struck(fault), 1);
-    history.bench.disk.clear_faults();
+    assert_eq!(history.fixture.disk.trigger_count(fault), 1);
+    history.fixture.disk.clear_faults();
     assert!(matches!(
         env.journal.write(0, &[&job]),
         Err(LogError::Failed)
@@ -369,9 +377,9 @@ fn a_journal_that_cannot_sync_takes_no_more_work() {
 }
 
 #[test]
-fn a_block_is_not_used_again_before_its_checkpoint_is_done() {
-    let mut history = History::begin();
-    let env = history.bench.env.clone();
+fn a_block_is_not_reused_before_its_checkpoint_is_done() {
+    let mut history = History::new();
+    let env = history.fixture.env.clone();
     history.rounds(1);
     let mut checkpoint = None;
     let mut written = 0;
@@ -391,28 +399,28 @@ fn a_block_is_not_used_again_before_its_checkpoint_is_done() {
         }
     }
     assert!(written > 20, "both blocks are full, after {written}");
-    let disk = history.bench.disk.crash(Survival::Nothing);
-    assert_eq!(Bench::on(disk).replayed.frames, written - 1);
+    let disk = history.fixture.disk.crash(Survival::Nothing);
+    assert_eq!(Fixture::on(disk).replayed.frames, written - 1);
 
     let checkpoint = checkpoint.unwrap();
     checkpoint.sync(0, 1).unwrap();
     checkpoint.finish(&env.marks).unwrap();
-    let marked = Bench::on(history.bench.disk.crash(Survival::Nothing));
+    let marked = Fixture::on(history.fixture.disk.crash(Survival::Nothing));
     history.append(0, 1);
     let job = history.logs[0].sync_job().unwrap();
     assert!(
         env.journal.write(0, &[&job]).unwrap(),
         "the block is free again"
     );
-    let disk = history.bench.disk.crash(Survival::Nothing);
-    let bench = Bench::on(disk);
-    assert!(bench.replayed.frames < written && bench.replayed.frames_lost == 0);
+    let disk = history.fixture.disk.crash(Survival::Nothing);
+    let fixture = Fixture::on(disk);
+    assert!(fixture.replayed.frames < written && fixture.replayed.frames_lost == 0);
     assert!(marked.replayed.frames_lost == 0);
 }
 
 #[test]
 fn a_checkpoint_syncs_the_marks_of_what_it_frees() {
-    let mut history = History::begin();
+    let mut history = History::new();
     for _ in 0..3 {
         history.append(0, 1);
         history.round();
@@ -423,20 +431,23 @@ fn a_checkpoint_syncs_the_marks_of_what_it_frees() {
     history.round();
     history.append(1, 1);
     history.round();
-    let bench = Bench::on(history.bench.disk.crash(Survival::Nothing));
+    let fixture = Fixture::on(history.fixture.disk.crash(Survival::Nothing));
     let synced_end = Offset::new(9);
-    assert_eq!(bench.env.marks.get(key(0)), MarkState::Valid { synced_end });
-    assert_eq!(bench.replayed.frames, 1);
+    assert_eq!(
+        fixture.env.marks.get(key(0)),
+        MarkState::Valid { synced_end }
+    );
+    assert_eq!(fixture.replayed.frames, 1);
 }
 
 #[test]
-fn a_checkpoint_that_is_given_up_fails_the_journal() {
-    let mut history = History::begin();
+fn an_abandoned_checkpoint_fails_the_journal() {
+    let mut history = History::new();
     for _ in 0..2 {
         history.append(0, 1);
         history.round();
     }
-    let env = &history.bench.env;
+    let env = &history.fixture.env;
     drop(env.journal.begin_checkpoint(0, true).unwrap());
     history.logs[0].truncate(Offset::new(3)).unwrap_err();
     assert!(matches!(
@@ -446,28 +457,28 @@ fn a_checkpoint_that_is_given_up_fails_the_journal() {
 }
 
 #[test]
-fn a_disk_without_room_for_a_journal_syncs_files() {
-    let mut history = History::begin();
+fn without_space_for_the_journal_the_files_are_synced() {
+    let mut history = History::new();
     history.rounds(1);
-    history.bench.disk.set_capacity(8 * 4096);
+    history.fixture.disk.set_capacity(8 * 4096);
     history.append(0, 1);
     let job = history.logs[0].sync_job().unwrap();
-    assert!(!history.bench.env.journal.write(0, &[&job]).unwrap());
+    assert!(!history.fixture.env.journal.write(0, &[&job]).unwrap());
     job.run().unwrap();
-    history.bench.disk.set_capacity(1 << 30);
+    history.fixture.disk.set_capacity(1 << 30);
     history.logs[0].synced(job.end);
     history.append(0, 1);
     let job = history.logs[0].sync_job().unwrap();
-    assert!(history.bench.env.journal.write(0, &[&job]).unwrap());
+    assert!(history.fixture.env.journal.write(0, &[&job]).unwrap());
 }
 
 #[test]
-fn a_journal_of_a_newer_release_is_refused() {
+fn a_journal_of_a_newer_release_is_rejected() {
     let disk = SimDisk::new(3);
-    let mut head = headwater_log::frame(*b"HWJB", &9_u64.to_le_bytes());
-    head[4] = 2;
-    head.resize(4096, 0);
-    disk.put(Path::new("journal/shard-0-0"), &head);
+    let mut header = headwater_log::frame(*b"HWJB", &9_u64.to_le_bytes());
+    header[4] = 2;
+    header.resize(4096, 0);
+    disk.put(Path::new("journal/shard-0-0"), &header);
     let shared: Arc<dyn headwater_log::Disk> = Arc::new(disk);
     let marks = MarkStore::open(Arc::clone(&shared), 1).unwrap();
     let error = Journal::open(shared, &marks, 1, JOURNAL_LIMITS, 8)
@@ -477,27 +488,26 @@ fn a_journal_of_a_newer_release_is_refused() {
 }
 
 #[test]
-fn a_segment_that_begins_while_a_sync_runs_has_its_name_synced_before_the_journal_holds_any_of_it()
-{
-    let bench = Bench::new();
+fn a_segment_created_during_a_sync_has_its_name_synced_before_it_is_journaled() {
+    let fixture = Fixture::new();
     let small = LogConfig {
         segment_bytes: 1,
         ..config()
     };
-    let mut log = bench.open(small.clone());
-    bench.append(&mut log, &batch_of_values(&[0]));
+    let mut log = fixture.open(small.clone());
+    fixture.append(&mut log, &batch_of_values(&[0]));
     for confirmed in 1..6 {
         let job = log.sync_job().unwrap();
         let journaled =
-            job.journal_bytes().is_some() && bench.env.journal.write(0, &[&job]).unwrap();
+            job.journal_bytes().is_some() && fixture.env.journal.write(0, &[&job]).unwrap();
         if !journaled {
             job.run().unwrap();
         }
         // This append starts a segment after the sync has run, but before the log learns of that.
-        bench.append(&mut log, &batch_of_values(&[confirmed]));
+        fixture.append(&mut log, &batch_of_values(&[confirmed]));
         log.synced(job.end);
-        bench.env.marks.write(0, &[(job.key, job.end)]).unwrap();
-        let crashed = Bench::on(bench.disk.crash(Survival::Nothing));
+        fixture.env.marks.write(0, &[(job.key, job.end)]).unwrap();
+        let crashed = Fixture::on(fixture.disk.crash(Survival::Nothing));
         let (log, report) = crashed.reopen(small.clone(), false);
         assert_eq!(report.damaged, [], "{confirmed}");
         assert!(log.end() >= Offset::new(confirmed), "{confirmed}");
@@ -505,8 +515,8 @@ fn a_segment_that_begins_while_a_sync_runs_has_its_name_synced_before_the_journa
 }
 
 #[test]
-fn what_a_checkpoint_freed_does_not_bring_back_what_is_cut_after_it() {
-    let mut history = History::begin();
+fn checkpointed_frames_do_not_revive_records_that_are_truncated_later() {
+    let mut history = History::new();
     for _ in 0..3 {
         history.append(0, 1);
         history.round();
@@ -514,33 +524,33 @@ fn what_a_checkpoint_freed_does_not_bring_back_what_is_cut_after_it() {
     // No frame on the disk marks the earlier frames as obsolete yet.
     history.checkpoint(true);
     history.truncate(0, 3);
-    let disk = history.bench.disk.crash(Survival::Nothing);
-    let found = recover(disk, &history.promise, "cut behind a checkpoint");
+    let disk = history.fixture.disk.crash(Survival::Nothing);
+    let found = recover(disk, &history.expected, "cut behind a checkpoint");
     assert_eq!(found[0], [(0, 0), (1, 1), (2, 2)]);
 }
 
 #[test]
-fn no_more_segments_wait_for_a_checkpoint_than_may() {
-    let bench = Bench::new();
-    let begin = |index| {
-        let opened = Log::open(&bench.env, key(index), config(), NOW, false);
+fn the_number_of_segments_awaiting_a_checkpoint_is_limited() {
+    let fixture = Fixture::new();
+    let open_log = |index| {
+        let opened = Log::open(&fixture.env, key(index), config(), NOW, false);
         let (mut log, _) = opened.unwrap();
-        bench.begin(&mut log, 5);
+        fixture.start_epoch(&mut log, 5);
         // Sync the file names first.
-        bench.append(&mut log, &batch_of_values(&[0]));
-        bench.sync(&mut log);
-        bench.append(&mut log, &batch_of_values(&[1]));
+        fixture.append(&mut log, &batch_of_values(&[0]));
+        fixture.sync(&mut log);
+        fixture.append(&mut log, &batch_of_values(&[1]));
         log
     };
-    let mut logs: Vec<Log> = (0..5).map(begin).collect();
+    let mut logs: Vec<Log> = (0..5).map(open_log).collect();
     let jobs: Vec<SyncJob> = logs.iter_mut().filter_map(Log::sync_job).collect();
     let jobs: Vec<&SyncJob> = jobs.iter().collect();
-    let disk: Arc<dyn headwater_log::Disk> = Arc::new(bench.disk.clone());
+    let disk: Arc<dyn headwater_log::Disk> = Arc::new(fixture.disk.clone());
     let limits = JournalLimits {
         block_bytes: 1 << 16,
         files_max: 4,
     };
-    let (journal, _) = Journal::open(disk, &bench.env.marks, 1, limits, 9).unwrap();
+    let (journal, _) = Journal::open(disk, &fixture.env.marks, 1, limits, 9).unwrap();
     let journal = Arc::new(journal);
     assert!(
         !journal.write(0, &jobs).unwrap(),
@@ -553,5 +563,5 @@ fn no_more_segments_wait_for_a_checkpoint_than_may() {
     // Segments that the checkpoint is syncing no longer count.
     assert!(journal.write(0, &jobs[2..]).unwrap());
     checkpoint.sync(0, 1).unwrap();
-    checkpoint.finish(&bench.env.marks).unwrap();
+    checkpoint.finish(&fixture.env.marks).unwrap();
 }

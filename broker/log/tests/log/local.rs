@@ -1,6 +1,6 @@
 //! The local start offset, and the local retention of tiered records.
 
-use crate::common::{Bench, KEY, NOW, batch, batch_of_values, config, offsets, values};
+use crate::common::{Fixture, KEY, NOW, batch, batch_of_values, config, offsets, values};
 use headwater_log::sim::{Fault, SimOp, Survival};
 use headwater_log::{LocalRetention, Log, LogError, Now};
 use headwater_record::{LeaderEpoch, Offset};
@@ -17,13 +17,13 @@ fn later(ms: i64) -> Now {
 
 /// Builds a log with one batch of three records per minute. Each record has its offset as value and
 /// timestamp.
-fn filled(bench: &Bench, minutes: u64) -> Log {
-    let mut log = bench.open(config());
-    append(bench, &mut log, minutes);
+fn filled_log(fixture: &Fixture, minutes: u64) -> Log {
+    let mut log = fixture.open(config());
+    append(fixture, &mut log, minutes);
     log
 }
 
-fn append(bench: &Bench, log: &mut Log, minutes: u64) {
+fn append(fixture: &Fixture, log: &mut Log, minutes: u64) {
     let epoch = log.last_epoch().unwrap();
     for minute in 0..minutes {
         let end = log.end().get();
@@ -31,7 +31,7 @@ fn append(bench: &Bench, log: &mut Log, minutes: u64) {
         let now = later(minute as i64 * MINUTE_MS);
         log.append(&batch, epoch, now).unwrap();
     }
-    bench.sync(log);
+    fixture.sync(log);
 }
 
 fn drop_local(log: &mut Log, to: Offset) {
@@ -46,15 +46,18 @@ fn ends(log: &Log) -> Vec<Offset> {
 
 fn not_local(result: Result<impl Sized, LogError>) -> (u64, u64) {
     match result.err() {
-        Some(LogError::NotLocal { asked, local_start }) => (asked.get(), local_start.get()),
+        Some(LogError::NotLocal {
+            requested,
+            local_start,
+        }) => (requested.get(), local_start.get()),
         other => panic!("{other:?}"),
     }
 }
 
 #[test]
-fn what_was_dropped_is_not_local_and_no_loss() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn dropped_records_are_not_local_and_not_a_loss() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let (size, end) = (log.size_bytes(), log.end());
     let local_start = ends(&log)[1];
     drop_local(&mut log, local_start);
@@ -66,10 +69,10 @@ fn what_was_dropped_is_not_local_and_no_loss() {
     assert_eq!(log.damaged(), []);
     let view = log.view();
     assert_eq!(view.local_start(), local_start);
-    let asked = Offset::new(local_start.get() - 1);
-    for asked in [Offset::ZERO, asked] {
-        let read = view.read(asked, Offset::MAX, 100);
-        assert_eq!(not_local(read), (asked.get(), local_start.get()));
+    let requested = Offset::new(local_start.get() - 1);
+    for requested in [Offset::ZERO, requested] {
+        let read = view.read(requested, Offset::MAX, 100);
+        assert_eq!(not_local(read), (requested.get(), local_start.get()));
     }
     let expected: Vec<u64> = (local_start.get()..end.get()).collect();
     assert_eq!(offsets(&view), expected);
@@ -80,8 +83,8 @@ fn what_was_dropped_is_not_local_and_no_loss() {
     );
     drop(log);
     for clean in [false, true] {
-        let (log, report) = bench.reopen(config(), clean);
-        assert_eq!((&report.damaged[..], report.cut), (&[][..], None));
+        let (log, report) = fixture.reopen(config(), clean);
+        assert_eq!((&report.damaged[..], report.truncation), (&[][..], None));
         assert!(!report.start_lost);
         assert_eq!(
             (log.log_start(), log.local_start(), log.end()),
@@ -94,8 +97,8 @@ fn what_was_dropped_is_not_local_and_no_loss() {
 
 #[test]
 fn nothing_is_unlinked_before_the_local_start_is_durable() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let segments = log.segment_count();
     let job = log.drop_local(log.end()).unwrap();
     assert!(!log.reclaim(10).unwrap());
@@ -107,24 +110,24 @@ fn nothing_is_unlinked_before_the_local_start_is_durable() {
 }
 
 #[test]
-fn a_job_that_failed_lets_nothing_go() {
+fn nothing_is_unlinked_after_a_failed_start_job() {
     for op in [SimOp::Write, SimOp::Sync, SimOp::Rename, SimOp::SyncDir] {
-        let bench = Bench::new();
-        let mut log = filled(&bench, 200);
+        let fixture = Fixture::new();
+        let mut log = filled_log(&fixture, 200);
         let segments = log.segment_count();
         let job = log.drop_local(log.end()).unwrap();
-        let fault = bench.disk.inject(Fault::once(op));
+        let fault = fixture.disk.inject(Fault::once(op));
         job.run().unwrap_err();
-        assert_eq!(bench.disk.struck(fault), 1, "{op:?}");
+        assert_eq!(fixture.disk.trigger_count(fault), 1, "{op:?}");
         assert!(!log.reclaim(10).unwrap());
         assert_eq!(log.segment_count(), segments, "{op:?}");
     }
 }
 
 #[test]
-fn the_local_start_never_goes_back_nor_into_the_active_segment() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn the_local_start_never_moves_back_or_into_the_active_segment() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let (first, last) = (ends(&log)[0], *ends(&log).last().unwrap());
     let job = log.drop_local(log.end()).unwrap();
     assert_eq!(
@@ -142,9 +145,9 @@ fn the_local_start_never_goes_back_nor_into_the_active_segment() {
 }
 
 #[test]
-fn of_each_start_the_later_one_counts_in_whatever_order_the_jobs_run() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn the_highest_starts_win_in_whatever_order_the_jobs_run() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let (first, last) = (ends(&log)[0], *ends(&log).last().unwrap());
     let jobs = [
         log.drop_local(first).unwrap(),
@@ -153,12 +156,12 @@ fn of_each_start_the_later_one_counts_in_whatever_order_the_jobs_run() {
     ];
     let path = Log::dir(KEY).join("start");
     jobs[2].run().unwrap();
-    let written = bench.disk.read(&path).unwrap();
+    let written = fixture.disk.read(&path).unwrap();
     assert_eq!(written.len(), 64);
     jobs[0].run().unwrap();
     jobs[1].run().unwrap();
-    assert_eq!(bench.disk.read(&path), Some(written));
-    let (log, _) = bench.reopen(config(), false);
+    assert_eq!(fixture.disk.read(&path), Some(written));
+    let (log, _) = fixture.reopen(config(), false);
     assert_eq!(
         (log.log_start(), log.local_start()),
         (Offset::new(20), last)
@@ -166,13 +169,13 @@ fn of_each_start_the_later_one_counts_in_whatever_order_the_jobs_run() {
 }
 
 #[test]
-fn the_start_file_of_a_log_that_is_not_tiered_is_as_it_was_before_the_tier() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn the_start_file_of_an_untiered_log_keeps_its_old_format() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     log.advance_start(Offset::new(500)).unwrap().run().unwrap();
     let path = Log::dir(KEY).join("start");
-    assert_eq!(bench.disk.read(&path).unwrap().len(), 48);
-    let (log, _) = bench.reopen(config(), false);
+    assert_eq!(fixture.disk.read(&path).unwrap().len(), 48);
+    let (log, _) = fixture.reopen(config(), false);
     assert_eq!(
         (log.log_start(), log.local_start()),
         (Offset::new(500), Offset::new(500))
@@ -180,9 +183,9 @@ fn the_start_file_of_a_log_that_is_not_tiered_is_as_it_was_before_the_tier() {
 }
 
 #[test]
-fn a_view_held_over_a_drop_reads_what_is_there_and_says_what_is_not() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn a_view_held_across_a_drop_reads_remaining_records_and_reports_the_rest_as_not_local() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let (view, end) = (log.view(), log.end());
     let local_start = *ends(&log).last().unwrap();
     let job = log.drop_local(local_start).unwrap();
@@ -190,9 +193,9 @@ fn a_view_held_over_a_drop_reads_what_is_there_and_says_what_is_not() {
     job.run().unwrap();
     assert_eq!(offsets(&view), (0..end.get()).collect::<Vec<_>>());
     while log.reclaim(1).unwrap() {}
-    for asked in [0, 7, local_start.get() - 1] {
-        let read = view.read(Offset::new(asked), Offset::MAX, 100);
-        assert_eq!(not_local(read), (asked, local_start.get()));
+    for requested in [0, 7, local_start.get() - 1] {
+        let read = view.read(Offset::new(requested), Offset::MAX, 100);
+        assert_eq!(not_local(read), (requested, local_start.get()));
     }
     let slice = view.read(local_start, Offset::MAX, 1).unwrap();
     assert_eq!(values(&slice.bytes)[0].0, local_start.get());
@@ -211,9 +214,9 @@ fn a_view_held_over_a_drop_reads_what_is_there_and_says_what_is_not() {
 }
 
 #[test]
-fn a_search_by_time_looks_at_the_local_part_only() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn a_timestamp_lookup_covers_only_the_local_part() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let within = ends(&log)[0].plus(4);
     drop_local(&mut log, within);
     let found = log.view().find_time(3, Offset::MAX, 1 << 20).unwrap();
@@ -225,15 +228,15 @@ fn a_search_by_time_looks_at_the_local_part_only() {
 }
 
 #[test]
-fn a_lost_file_that_holds_the_local_start_is_damage_and_not_elsewhere() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn a_missing_segment_at_the_local_start_is_data_loss_rather_than_not_local() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let (base, end) = (ends(&log)[0], ends(&log)[1]);
     let local_start = base.plus(4);
     drop_local(&mut log, local_start);
     let path = Log::dir(KEY).join(format!("{:020}.log", base.get()));
-    bench.env.files.forget(&path);
-    bench.env.disk.remove_file(&path).unwrap();
+    fixture.env.files.invalidate(&path);
+    fixture.env.disk.remove_file(&path).unwrap();
     let view = log.view();
     let error = view.read(local_start, Offset::MAX, 100).unwrap_err();
     assert!(
@@ -249,8 +252,8 @@ fn a_lost_file_that_holds_the_local_start_is_damage_and_not_elsewhere() {
 
 #[test]
 fn a_truncation_below_the_local_start_is_out_of_range() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let local_start = *ends(&log).last().unwrap();
     drop_local(&mut log, local_start);
     let error = log
@@ -262,8 +265,8 @@ fn a_truncation_below_the_local_start_is_out_of_range() {
     );
     log.truncate(local_start).unwrap();
     assert_eq!(log.end(), local_start);
-    bench.begin(&mut log, 6);
-    append(&bench, &mut log, 2);
+    fixture.start_epoch(&mut log, 6);
+    append(&fixture, &mut log, 2);
     assert_eq!(
         offsets(&log.view()),
         (local_start.get()..local_start.get() + 6).collect::<Vec<_>>()
@@ -271,14 +274,14 @@ fn a_truncation_below_the_local_start_is_out_of_range() {
 }
 
 #[test]
-fn a_drop_whose_job_never_ran_is_taken_back_by_a_stop() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn a_drop_whose_job_never_ran_is_undone_by_a_restart() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let end = log.end();
     let _never_run = log.drop_local(end).unwrap();
     log.close().unwrap();
     for clean in [true, false] {
-        let (mut log, report) = bench.reopen(config(), clean);
+        let (mut log, report) = fixture.reopen(config(), clean);
         assert_eq!(report.damaged, []);
         assert_eq!(log.local_start(), Offset::ZERO);
         assert_eq!(offsets(&log.view()), (0..end.get()).collect::<Vec<_>>());
@@ -288,16 +291,16 @@ fn a_drop_whose_job_never_ran_is_taken_back_by_a_stop() {
 }
 
 #[test]
-fn a_log_start_that_a_stop_kept_but_no_job_made_durable_takes_nothing_with_it() {
+fn a_log_start_kept_by_a_clean_shutdown_unlinks_nothing_until_it_is_durable() {
     for moved_before in [0, 4] {
-        let bench = Bench::new();
-        let mut log = filled(&bench, 200);
+        let fixture = Fixture::new();
+        let mut log = filled_log(&fixture, 200);
         let segments = log.segment_count();
         let before = log.advance_start(Offset::new(moved_before)).unwrap();
         before.run().unwrap();
         let _never_run = log.advance_start(Offset::new(500)).unwrap();
         log.close().unwrap();
-        let (mut log, _) = bench.reopen(config(), true);
+        let (mut log, _) = fixture.reopen(config(), true);
         assert_eq!(log.log_start(), Offset::new(500));
         assert!(!log.reclaim(usize::MAX).unwrap());
         assert_eq!(log.segment_count(), segments);
@@ -307,28 +310,28 @@ fn a_log_start_that_a_stop_kept_but_no_job_made_durable_takes_nothing_with_it() 
         while log.reclaim(1).unwrap() {}
         assert!(log.segment_count() < segments);
         drop(log);
-        let (log, report) = bench.reopen(config(), false);
+        let (log, report) = fixture.reopen(config(), false);
         assert_eq!((log.log_start(), report.damaged), (start, Vec::new()));
     }
 }
 
 #[test]
-fn epochs_of_what_is_in_the_tier_are_remembered() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 60);
+fn the_epochs_of_tiered_records_are_kept() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 60);
     for epoch in 6..9 {
-        bench.begin(&mut log, epoch);
-        append(&bench, &mut log, 60);
+        fixture.start_epoch(&mut log, epoch);
+        append(&fixture, &mut log, 60);
     }
     let last = *ends(&log).last().unwrap();
     drop_local(&mut log, last);
-    bench.begin(&mut log, 9);
+    fixture.start_epoch(&mut log, 9);
     drop(log);
-    let (mut log, _) = bench.reopen(config(), false);
+    let (mut log, _) = fixture.reopen(config(), false);
     let end_of = |log: &Log, epoch: u32| log.epoch_end(LeaderEpoch(epoch));
     assert_eq!(end_of(&log, 5), Some((EPOCH, Offset::new(180))));
     log.advance_start(Offset::new(180)).unwrap().run().unwrap();
-    bench.begin(&mut log, 10);
+    fixture.start_epoch(&mut log, 10);
     assert_eq!(
         end_of(&log, 5),
         None,
@@ -338,19 +341,19 @@ fn epochs_of_what_is_in_the_tier_are_remembered() {
 }
 
 #[test]
-fn a_lost_log_start_is_set_back_to_what_the_tier_knows() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn a_lost_log_start_is_restored_from_the_tier() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     log.advance_start(Offset::new(30)).unwrap().run().unwrap();
     let local_start = *ends(&log).last().unwrap();
     drop_local(&mut log, local_start);
     drop(log);
     let path = Log::dir(KEY).join("start");
     for copy in [0, 1] {
-        bench.disk.corrupt(&path, copy * 32 + 20, 3);
+        fixture.disk.corrupt(&path, copy * 32 + 20, 3);
     }
     for restore in [false, true] {
-        let (mut log, report) = bench.reopen(config(), false);
+        let (mut log, report) = fixture.reopen(config(), false);
         assert!(report.start_lost);
         assert_eq!(
             (log.log_start(), log.local_start()),
@@ -364,7 +367,7 @@ fn a_lost_log_start_is_set_back_to_what_the_tier_knows() {
             job.run().unwrap();
         }
     }
-    let (mut log, report) = bench.reopen(config(), false);
+    let (mut log, report) = fixture.reopen(config(), false);
     assert!(!report.start_lost);
     assert_eq!(
         (log.log_start(), log.local_start()),
@@ -375,9 +378,9 @@ fn a_lost_log_start_is_set_back_to_what_the_tier_knows() {
 }
 
 #[test]
-fn retention_counts_what_is_on_this_disk() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn retention_counts_only_local_segments() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let mut settings = config();
     settings.retention_bytes = Some(9_000);
     log.set_config(settings);
@@ -390,9 +393,9 @@ fn retention_counts_what_is_on_this_disk() {
 }
 
 #[test]
-fn local_retention_takes_what_is_tiered_and_old_enough_or_more_than_is_to_stay() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn local_retention_drops_tiered_segments_by_age_or_size() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let (ends, end) = (ends(&log), log.end());
     let first_two: u64 = log.sealed(Offset::MAX)[..2]
         .iter()
@@ -404,7 +407,7 @@ fn local_retention_takes_what_is_tiered_and_old_enough_or_more_than_is_to_stay()
     let hour_ms = Some(60 * MINUTE_MS as u64);
     let rest = Some(log.size_bytes() - first_two);
     let check = |log: &Log, now, tiered_end: Offset, keep, plan: Option<Offset>| {
-        let found = log.local_plan(now, tiered_end, keep);
+        let found = log.plan_local_retention(now, tiered_end, keep);
         assert_eq!(found, plan, "{now:?} {tiered_end} {keep:?}");
     };
     let all = *ends.last().unwrap();
@@ -437,11 +440,11 @@ fn local_retention_takes_what_is_tiered_and_old_enough_or_more_than_is_to_stay()
 }
 
 #[test]
-fn a_follower_that_drops_what_it_has_not_synced_loses_nothing_by_a_crash() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
+fn a_follower_that_drops_unsynced_records_loses_nothing_in_a_crash() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
     for n in 0..200 {
-        bench.append(&mut log, &batch(3, n));
+        fixture.append(&mut log, &batch(3, n));
     }
     assert_eq!(log.synced_end(), Offset::ZERO);
     let end = log.end();
@@ -449,8 +452,8 @@ fn a_follower_that_drops_what_it_has_not_synced_loses_nothing_by_a_crash() {
     let local_start = log.local_start();
     drop(log);
     for seed in 0..20 {
-        let crashed = bench.disk.crash(Survival::Seeded(seed));
-        let (log, report) = Bench::on(crashed).reopen(config(), false);
+        let crashed = fixture.disk.crash(Survival::Seeded(seed));
+        let (log, report) = Fixture::on(crashed).reopen(config(), false);
         assert_eq!(report.damaged, [], "seed {seed}");
         assert_eq!(
             (log.log_start(), log.local_start()),

@@ -1,6 +1,5 @@
 //! Tests of the log's public API, on a simulated disk.
 
-mod anew;
 mod basics;
 mod common;
 mod crash;
@@ -11,7 +10,8 @@ mod local;
 mod local_crash;
 mod model;
 mod producers;
+mod reset;
 mod retention;
 mod sealed;
 mod seed;
-mod unset_times;
+mod unset_timestamps;

@@ -1,7 +1,7 @@
 //! Checks random histories against a plain vector: append, roll, sync, read, truncate, delete,
 //! retain, drop, stop and crash.
 
-use crate::common::{Bench, KEY, NOW, batch_of_values, config, is_exhaustive, values};
+use crate::common::{Fixture, KEY, NOW, batch_of_values, config, is_exhaustive, values};
 use headwater_log::sim::Survival;
 use headwater_log::{Log, LogConfig, LogError, LogView, Now};
 use headwater_record::{LeaderEpoch, Offset};
@@ -57,7 +57,7 @@ impl Model {
 
 struct History {
     rng: Rng,
-    bench: Bench,
+    fixture: Fixture,
     config: LogConfig,
     log: Option<Log>,
     model: Model,
@@ -65,12 +65,12 @@ struct History {
 
 impl History {
     fn new(seed: u64) -> History {
-        let bench = Bench::new();
+        let fixture = Fixture::new();
         let mut config = config();
         let mut rng = Rng::new(seed);
         config.segment_bytes = rng.below(300..3000);
         config.index_interval_bytes = rng.below(1..600) as u32;
-        let log = bench.open(config.clone());
+        let log = fixture.open(config.clone());
         let model = Model {
             values: Vec::new(),
             start: 0,
@@ -83,7 +83,7 @@ impl History {
         };
         History {
             rng,
-            bench,
+            fixture,
             config,
             log: Some(log),
             model,
@@ -128,7 +128,7 @@ impl History {
     }
 
     fn sync(&mut self) {
-        let ride = self.rng.below(0..2) == 0;
+        let sync_marks = self.rng.below(0..2) == 0;
         let log = self.log.as_mut().unwrap();
         let Some(job) = log.sync_job() else {
             assert_eq!(log.synced_end(), log.end());
@@ -136,9 +136,9 @@ impl History {
         };
         job.run().unwrap();
         log.synced(job.end);
-        let marks = &self.bench.env.marks;
+        let marks = &self.fixture.env.marks;
         marks.write(marks.shard_of(KEY), &[(KEY, job.end)]).unwrap();
-        if ride {
+        if sync_marks {
             marks.sync(marks.shard_of(KEY)).unwrap();
         }
         self.model.synced = job.end.get();
@@ -153,9 +153,9 @@ impl History {
         let slice = view
             .read(Offset::new(from), Offset::new(limit), bytes_max)
             .unwrap();
-        if let Some(now) = view.read_now(Offset::new(from), Offset::new(limit), bytes_max) {
-            assert_eq!(now.bytes, slice.bytes);
-            assert_eq!(now.next_offset, slice.next_offset);
+        if let Some(nowait) = view.read_nowait(Offset::new(from), Offset::new(limit), bytes_max) {
+            assert_eq!(nowait.bytes, slice.bytes);
+            assert_eq!(nowait.next_offset, slice.next_offset);
         }
         let read = values(&slice.bytes);
         assert_eq!(read.is_empty(), from >= limit.min(end));
@@ -163,13 +163,13 @@ impl History {
             assert_eq!(value, self.model.values[offset as usize], "offset {offset}");
         }
         // Timestamps equal the values, which increase.
-        let asked = self.rng.below(0..self.model.next_value + 2);
+        let requested = self.rng.below(0..self.model.next_value + 2);
         let live = self.model.values.iter().enumerate().skip(start as usize);
         let expected = live
             .map(|(offset, &value)| (offset as u64, value))
-            .find(|&(offset, value)| value >= asked && offset < limit);
+            .find(|&(offset, value)| value >= requested && offset < limit);
         let found = view
-            .find_time(asked as i64, Offset::new(limit), 1 << 20)
+            .find_time(requested as i64, Offset::new(limit), 1 << 20)
             .unwrap();
         assert_eq!(
             found.map(|(offset, ms)| (offset.get(), ms as u64)),
@@ -187,13 +187,13 @@ impl History {
             assert!(to - start < 5);
             return;
         }
-        let cut = log.end().get();
+        let truncated_to = log.end().get();
         assert!(
-            cut <= to && to - cut < 5,
-            "truncated to {cut}, asked for {to}"
+            truncated_to <= to && to - truncated_to < 5,
+            "truncated to {truncated_to}, asked for {to}"
         );
-        self.model.values.truncate(cut as usize);
-        self.model.synced = self.model.synced.min(cut);
+        self.model.values.truncate(truncated_to as usize);
+        self.model.synced = self.model.synced.min(truncated_to);
         self.begin_epoch();
     }
 
@@ -221,26 +221,26 @@ impl History {
     fn drop_local(&mut self) {
         self.sync();
         let end = self.model.values.len() as u64;
-        let asked = self.rng.below(self.model.start..end + 1);
+        let requested = self.rng.below(self.model.start..end + 1);
         let log = self.log.as_mut().unwrap();
         let view = log.view();
-        let job = log.drop_local(Offset::new(asked)).unwrap();
+        let job = log.drop_local(Offset::new(requested)).unwrap();
         let local = log.local_start().get();
-        assert!(local <= asked.max(self.model.local));
+        assert!(local <= requested.max(self.model.local));
         self.model.local = local;
         if self.rng.below(0..3) > 0 {
             job.run().unwrap();
             self.model.durable_local = local;
             let more = self.rng.below(0..5) as usize;
             self.log().reclaim(more).unwrap();
-            self.read_held(&view);
+            self.read_from_old_view(&view);
         } else if self.rng.below(0..2) > 0 {
             self.crash();
         }
     }
 
     /// A view from before a drop still reads, or reports that the offset is no longer local.
-    fn read_held(&mut self, view: &LogView) {
+    fn read_from_old_view(&mut self, view: &LogView) {
         for from in view.local_start().get()..view.end().get() {
             match view.read(Offset::new(from), Offset::MAX, 1) {
                 Ok(slice) => {
@@ -248,8 +248,11 @@ impl History {
                     let value = self.model.values[from as usize];
                     assert!(read.any(|found| found == (from, value)), "offset {from}");
                 }
-                Err(LogError::NotLocal { asked, local_start }) => {
-                    assert_eq!(asked.get(), from);
+                Err(LogError::NotLocal {
+                    requested,
+                    local_start,
+                }) => {
+                    assert_eq!(requested.get(), from);
                     assert_eq!(local_start.get(), self.model.local);
                     assert!(from < self.model.local);
                 }
@@ -283,7 +286,7 @@ impl History {
     fn begin_epoch(&mut self) {
         self.model.epoch += 1;
         let epoch = self.model.epoch;
-        self.bench.begin(self.log.as_mut().unwrap(), epoch);
+        self.fixture.start_epoch(self.log.as_mut().unwrap(), epoch);
     }
 
     fn stop(&mut self) {
@@ -291,13 +294,13 @@ impl History {
         self.model.synced = self.model.values.len() as u64;
         let clean = self.rng.below(0..3) > 0;
         if self.rng.below(0..2) == 0 {
-            let disk = self.bench.disk.crash(Survival::Seeded(self.rng.next()));
-            self.bench = Bench::on(disk);
+            let disk = self.fixture.disk.crash(Survival::Seeded(self.rng.next()));
+            self.fixture = Fixture::on(disk);
         } else {
-            self.bench = Bench::on(self.bench.disk.clone());
+            self.fixture = Fixture::on(self.fixture.disk.clone());
         }
         let (log, report) = Log::open(
-            &self.bench.env,
+            &self.fixture.env,
             KEY,
             self.config.clone(),
             self.model.now,
@@ -305,7 +308,7 @@ impl History {
         )
         .unwrap();
         assert_eq!(report.damaged, []);
-        assert_eq!(report.cut, None);
+        assert_eq!(report.truncation, None);
         assert_eq!(log.end().get(), self.model.synced);
         self.model.adopt_local(&log);
         self.log = Some(log);
@@ -318,16 +321,16 @@ impl History {
 
     fn crash_expecting(&mut self, adjust: impl FnOnce(&mut Model, &Log)) {
         let seed = self.rng.next();
-        let disk = &self.bench.disk;
+        let disk = &self.fixture.disk;
         let disk = match self.rng.below(0..4) {
             0 => disk.crash(Survival::Nothing),
             // A killed process: unsynced data is still present, and still unsynced.
             1 => disk.snapshot(),
             _ => disk.crash(Survival::Seeded(seed)),
         };
-        self.bench = Bench::on(disk);
+        self.fixture = Fixture::on(disk);
         let (log, report) = Log::open(
-            &self.bench.env,
+            &self.fixture.env,
             KEY,
             self.config.clone(),
             self.model.now,

@@ -1,7 +1,7 @@
 //! Producer state: duplicates, fencing and expiry.
 
-use crate::common::{Bench, NOW, batch, batch_of, config};
-use headwater_log::limits::{PRODUCERS_KEPT, PRODUCERS_MAX};
+use crate::common::{Fixture, NOW, batch, batch_of, config};
+use headwater_log::limits::{PRODUCERS_MAX, PRODUCERS_RETAINED_MIN};
 use headwater_log::sim::Survival;
 use headwater_log::{Log, LogConfig, Now, ProducerCheck, producers_after};
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity};
@@ -18,7 +18,7 @@ fn identity(id: i64, epoch: i16, base_sequence: i32) -> ProducerIdentity {
 }
 
 /// Builds a batch of `records` records whose bytes depend on all arguments.
-fn of(id: i64, epoch: i16, base_sequence: i32, records: usize) -> Batch {
+fn producer_batch(id: i64, epoch: i16, base_sequence: i32, records: usize) -> Batch {
     let salt = i64::from(base_sequence) % 1_000;
     batch_of(identity(id, epoch, base_sequence), records, salt)
 }
@@ -29,12 +29,13 @@ fn append(log: &mut Log, batch: &Batch, now: Now) {
 }
 
 #[test]
-fn a_retry_is_told_from_other_bytes_under_the_same_sequence() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
+fn a_retry_is_distinguished_from_other_bytes_with_the_same_sequence() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
     append(&mut log, &batch(4, 0), NOW);
-    append(&mut log, &of(1, 0, 0, 3), NOW);
-    let ProducerCheck::Duplicate(appended) = log.check_producer(&of(1, 0, 0, 3), NOW) else {
+    append(&mut log, &producer_batch(1, 0, 0, 3), NOW);
+    let ProducerCheck::Duplicate(appended) = log.check_producer(&producer_batch(1, 0, 0, 3), NOW)
+    else {
         panic!("a retry is a duplicate");
     };
     assert_eq!(appended.base_offset, Offset::new(4));
@@ -51,52 +52,55 @@ fn a_retry_is_told_from_other_bytes_under_the_same_sequence() {
 }
 
 #[test]
-fn sequences_go_on_without_a_gap_and_wrap() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
+fn sequences_continue_without_a_gap_and_wrap() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
     assert_eq!(
-        log.check_producer(&of(1, 0, 7, 1), NOW),
+        log.check_producer(&producer_batch(1, 0, 7, 1), NOW),
         ProducerCheck::Unknown {
             may_have_expired: false,
-            has_room: true
+            has_capacity: true
         }
     );
-    append(&mut log, &of(1, 0, 0, 3), NOW);
+    append(&mut log, &producer_batch(1, 0, 0, 3), NOW);
     let gap = ProducerCheck::OutOfOrder {
         expected: 3,
         got: 4,
     };
-    assert_eq!(log.check_producer(&of(1, 0, 4, 1), NOW), gap);
-    append(&mut log, &of(1, 0, 3, 1), NOW);
+    assert_eq!(log.check_producer(&producer_batch(1, 0, 4, 1), NOW), gap);
+    append(&mut log, &producer_batch(1, 0, 3, 1), NOW);
     // `append` accepts any sequence, as for a batch that is already in the leader's log.
-    log.append(&of(2, 0, i32::MAX - 1, 3), LeaderEpoch(5), NOW)
+    log.append(&producer_batch(2, 0, i32::MAX - 1, 3), LeaderEpoch(5), NOW)
         .unwrap();
-    append(&mut log, &of(2, 0, 1, 2), NOW);
+    append(&mut log, &producer_batch(2, 0, 1, 2), NOW);
 }
 
 #[test]
-fn an_older_epoch_is_fenced_and_a_newer_one_begins_at_zero() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
-    append(&mut log, &of(1, 3, 0, 2), NOW);
+fn an_older_epoch_is_fenced_and_a_newer_one_starts_at_zero() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
+    append(&mut log, &producer_batch(1, 3, 0, 2), NOW);
     let fenced = ProducerCheck::Fenced { current_epoch: 3 };
-    assert_eq!(log.check_producer(&of(1, 2, 2, 1), NOW), fenced);
+    assert_eq!(log.check_producer(&producer_batch(1, 2, 2, 1), NOW), fenced);
     let out_of_order = ProducerCheck::OutOfOrder {
         expected: 0,
         got: 2,
     };
-    assert_eq!(log.check_producer(&of(1, 4, 2, 1), NOW), out_of_order);
-    append(&mut log, &of(1, 4, 0, 1), NOW);
+    assert_eq!(
+        log.check_producer(&producer_batch(1, 4, 2, 1), NOW),
+        out_of_order
+    );
+    append(&mut log, &producer_batch(1, 4, 0, 1), NOW);
 }
 
 #[test]
 fn the_last_sixteen_batches_are_remembered() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
     for sequence in 0..17 {
-        append(&mut log, &of(1, 0, sequence, 1), NOW);
+        append(&mut log, &producer_batch(1, 0, sequence, 1), NOW);
     }
-    let check = |sequence| log.check_producer(&of(1, 0, sequence, 1), NOW);
+    let check = |sequence| log.check_producer(&producer_batch(1, 0, sequence, 1), NOW);
     assert!(matches!(check(1), ProducerCheck::Duplicate(_)));
     assert!(matches!(
         check(0),
@@ -105,53 +109,57 @@ fn the_last_sixteen_batches_are_remembered() {
 }
 
 #[test]
-fn only_a_producer_idle_for_fifteen_minutes_gives_way() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
+fn only_a_producer_idle_for_fifteen_minutes_is_evicted() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
     let mut now = NOW;
     for id in 0..10 {
-        append(&mut log, &of(id, 0, 0, 1), now);
+        append(&mut log, &producer_batch(id, 0, 0, 1), now);
         now.wall_ms += MINUTE_MS;
     }
     now.wall_ms = NOW.wall_ms + 15 * MINUTE_MS - 1;
     let full = ProducerCheck::TooManyProducers { max: 10 };
-    assert_eq!(log.check_producer(&of(10, 0, 0, 1), now), full);
+    assert_eq!(log.check_producer(&producer_batch(10, 0, 0, 1), now), full);
     now.wall_ms += 1;
-    append(&mut log, &of(10, 0, 0, 1), now);
+    append(&mut log, &producer_batch(10, 0, 0, 1), now);
     let unknown = |may_have_expired| ProducerCheck::Unknown {
         may_have_expired,
-        has_room: false,
+        has_capacity: false,
     };
-    let check = |log: &Log, id| log.check_producer(&of(id, 0, 1, 1), now);
+    let check = |log: &Log, id| log.check_producer(&producer_batch(id, 0, 1, 1), now);
     assert_eq!(check(&log, 0), unknown(true));
     assert_eq!(check(&log, 11), unknown(false));
-    append(&mut log, &of(1, 0, 1, 1), now);
+    append(&mut log, &producer_batch(1, 0, 1, 1), now);
     log.close().unwrap();
-    let (log, _) = bench.reopen(config(), true);
+    let (log, _) = fixture.reopen(config(), true);
     assert_eq!(check(&log, 0), unknown(true), "the expiry is persisted");
     assert_eq!(check(&log, 11), unknown(false));
 }
 
 #[test]
 fn the_state_is_the_same_after_a_stop_a_crash_and_a_truncation() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
     let mut kept = Vec::new();
     for n in 0..200 {
         if n == 150 {
             kept = checks(&log);
         }
-        append(&mut log, &of(i64::from(n) % 7, 0, n / 7, 1), NOW);
+        append(
+            &mut log,
+            &producer_batch(i64::from(n) % 7, 0, n / 7, 1),
+            NOW,
+        );
     }
-    let whole = checks(&log);
-    assert_ne!(whole, kept);
-    bench.sync(&mut log);
-    assert_eq!(checks(&bench.reopen(config(), false).0), whole);
+    let complete = checks(&log);
+    assert_ne!(complete, kept);
+    fixture.sync(&mut log);
+    assert_eq!(checks(&fixture.reopen(config(), false).0), complete);
     log.close().unwrap();
-    let (mut log, _) = bench.reopen(config(), true);
-    assert_eq!(checks(&log), whole);
+    let (mut log, _) = fixture.reopen(config(), true);
+    assert_eq!(checks(&log), complete);
     log.truncate(Offset::new(150)).unwrap();
-    let files = bench.disk.files().into_iter().map(|(path, _)| path);
+    let files = fixture.disk.files().into_iter().map(|(path, _)| path);
     let mut snapshots =
         files.filter(|path| path.extension().is_some_and(|kind| kind == "producers"));
     let later = |path: &PathBuf| path.file_stem().unwrap() > "00000000000000000150";
@@ -161,23 +169,24 @@ fn the_state_is_the_same_after_a_stop_a_crash_and_a_truncation() {
         "no snapshot covers truncated records"
     );
     assert_eq!(checks(&log), kept);
-    assert_eq!(checks(&bench.reopen(config(), false).0), kept);
+    assert_eq!(checks(&fixture.reopen(config(), false).0), kept);
 }
 
 fn checks(log: &Log) -> Vec<ProducerCheck> {
-    let batches = (0..7).flat_map(|id| (0..30).map(move |sequence| of(id, 0, sequence, 1)));
+    let batches =
+        (0..7).flat_map(|id| (0..30).map(move |sequence| producer_batch(id, 0, sequence, 1)));
     batches
         .map(|batch| log.check_producer(&batch, NOW))
         .collect()
 }
 
 #[test]
-fn producers_whose_batches_are_gone_are_known_after_a_power_loss() {
-    let bench = Bench::new();
-    let mut log = bench.open(config());
-    let sent: Vec<Batch> = (0..3).map(|id| of(10 + id, 0, 0, 3)).collect();
+fn producers_whose_batches_were_deleted_are_known_after_a_power_loss() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
+    let sent: Vec<Batch> = (0..3).map(|id| producer_batch(10 + id, 0, 0, 3)).collect();
     sent.iter().for_each(|batch| append(&mut log, batch, NOW));
-    bench.sync(&mut log);
+    fixture.sync(&mut log);
     log.advance_start(log.end()).unwrap().run().unwrap();
     while log.reclaim(1).unwrap() {}
     let duplicates = |log: &Log| {
@@ -188,8 +197,8 @@ fn producers_whose_batches_are_gone_are_known_after_a_power_loss() {
             .count()
     };
     let after = |survival| {
-        let disk = bench.disk.crash(survival);
-        duplicates(&Bench::on(disk).reopen(config(), false).0)
+        let disk = fixture.disk.crash(survival);
+        duplicates(&Fixture::on(disk).reopen(config(), false).0)
     };
     let survivals = (0..20).map(Survival::Seeded);
     for survival in survivals.chain([Survival::Nothing]) {
@@ -197,35 +206,35 @@ fn producers_whose_batches_are_gone_are_known_after_a_power_loss() {
     }
     // Snapshots of later segments do not replace it before they are synced.
     for at in 0..400 {
-        append(&mut log, &of(1, 0, 3 * at, 3), NOW);
+        append(&mut log, &producer_batch(1, 0, 3 * at, 3), NOW);
     }
-    bench.sync(&mut log);
+    fixture.sync(&mut log);
     assert!(log.segment_count() > 4);
     assert_eq!(after(Survival::Nothing), sent.len());
 }
 
 #[test]
-fn a_copy_knows_the_producers_of_records_that_it_never_gets() {
-    let bench = Bench::new();
-    let mut leader = bench.open(config());
-    let early = of(1, 0, 0, 3);
+fn a_new_replica_knows_the_producers_of_records_that_it_never_receives() {
+    let fixture = Fixture::new();
+    let mut leader = fixture.open(config());
+    let early = producer_batch(1, 0, 0, 3);
     append(&mut leader, &early, NOW);
     let later = Now {
         wall_ms: NOW.wall_ms + 2 * MINUTE_MS,
         ..NOW
     };
     for sequence in 0..600 {
-        append(&mut leader, &of(2, 0, sequence, 1), later);
+        append(&mut leader, &producer_batch(2, 0, sequence, 1), later);
     }
-    bench.sync(&mut leader);
+    fixture.sync(&mut leader);
     let start = leader.sealed(leader.end())[1].base_offset;
     leader.drop_local(start).unwrap().run().unwrap();
     let producers = leader.view().copy_producers().unwrap();
 
-    let bench = Bench::new();
-    let mut copy = bench.open(config());
-    bench.disk.keep_images();
-    copy.begin_anew(Offset::ZERO, start, &producers).unwrap();
+    let fixture = Fixture::new();
+    let mut copy = fixture.open(config());
+    fixture.disk.record_snapshots();
+    copy.reset_to(Offset::ZERO, start, &producers).unwrap();
     let knows = |log: &Log| {
         matches!(
             log.check_producer(&early, later),
@@ -233,27 +242,27 @@ fn a_copy_knows_the_producers_of_records_that_it_never_gets() {
         )
     };
     assert!(knows(&copy));
-    let not_copied_yet = copy.check_producer(&of(2, 0, 599, 1), later);
+    let not_copied_yet = copy.check_producer(&producer_batch(2, 0, 599, 1), later);
     assert!(!matches!(not_copied_yet, ProducerCheck::Duplicate(_)));
-    for (at, image) in bench.disk.take_images().iter().enumerate() {
+    for (at, image) in fixture.disk.take_snapshots().iter().enumerate() {
         for seed in 0..10 {
-            let (log, _) = Bench::on(image.crash(Survival::Seeded(seed))).reopen(config(), false);
+            let (log, _) = Fixture::on(image.crash(Survival::Seeded(seed))).reopen(config(), false);
             assert_eq!(knows(&log), log.end() == start, "image {at}, seed {seed}");
         }
     }
 }
 
 #[test]
-fn idle_producers_beyond_the_kept_ones_are_freed() {
-    const PRODUCERS: i64 = 2 * PRODUCERS_KEPT as i64;
-    let bench = Bench::new();
-    let mut log = bench.open(LogConfig {
+fn idle_producers_above_the_kept_count_are_freed() {
+    const PRODUCERS: i64 = 2 * PRODUCERS_RETAINED_MIN as i64;
+    let fixture = Fixture::new();
+    let mut log = fixture.open(LogConfig {
         producers_max: PRODUCERS_MAX,
         segment_bytes: 1 << 20,
         ..config()
     });
     for id in 0..PRODUCERS {
-        append(&mut log, &of(id, 0, 0, 1), NOW);
+        append(&mut log, &producer_batch(id, 0, 0, 1), NOW);
     }
     let known_after = |log: &mut Log, minutes: i64| {
         let monotonic_ms = NOW.monotonic_ms + (minutes * MINUTE_MS) as u64;
@@ -261,27 +270,30 @@ fn idle_producers_beyond_the_kept_ones_are_freed() {
             monotonic_ms,
             ..NOW
         });
-        let check = |id| log.check_producer(&of(id, 0, 0, 1), NOW);
+        let check = |id| log.check_producer(&producer_batch(id, 0, 0, 1), NOW);
         let is_known = |id: &i64| matches!(check(*id), ProducerCheck::Duplicate(_));
         (0..PRODUCERS).filter(is_known).collect::<Vec<_>>()
     };
     assert_eq!(known_after(&mut log, 0).len(), PRODUCERS as usize);
     assert_eq!(known_after(&mut log, 14).len(), PRODUCERS as usize);
-    append(&mut log, &of(0, 0, 1, 1), NOW);
+    append(&mut log, &producer_batch(0, 0, 1, 1), NOW);
     let kept = [0].into_iter().chain(PRODUCERS / 2 + 1..PRODUCERS);
     assert_eq!(known_after(&mut log, 15), kept.collect::<Vec<_>>());
     let may_resume = ProducerCheck::Unknown {
         may_have_expired: true,
-        has_room: true,
+        has_capacity: true,
     };
-    assert_eq!(log.check_producer(&of(1, 0, 1, 1), NOW), may_resume);
+    assert_eq!(
+        log.check_producer(&producer_batch(1, 0, 1, 1), NOW),
+        may_resume
+    );
 }
 
 #[test]
 fn the_largest_state_fits_a_snapshot_and_does_not_depend_on_where_a_replay_starts() {
     const BATCHES_EACH: u64 = 3;
     const END: u64 = (PRODUCERS_MAX as u64 + 1_000) * BATCHES_EACH;
-    let template = *of(0, 0, 0, 1).header();
+    let template = *producer_batch(0, 0, 0, 1).header();
     let header = |offset: u64| BatchHeader {
         base_offset: Offset::new(offset),
         // Ids descend, so that their order is not the order of eviction.
@@ -292,11 +304,11 @@ fn the_largest_state_fits_a_snapshot_and_does_not_depend_on_where_a_replay_start
         )),
         ..template
     };
-    let whole = producers_after(None, (0..END).map(header), PRODUCERS_MAX);
+    let complete = producers_after(None, (0..END).map(header), PRODUCERS_MAX);
     // The frame, the highest expired id, the producers, and the history.
-    assert_eq!(whole.len(), 16 + 11 + PRODUCERS_MAX * 39 + 200_000 * 28);
-    assert!(whole.len() < 16 << 20);
+    assert_eq!(complete.len(), 16 + 11 + PRODUCERS_MAX * 39 + 200_000 * 28);
+    assert!(complete.len() < 16 << 20);
     let snapshot = producers_after(None, (0..END / 2).map(header), PRODUCERS_MAX);
     let resumed = producers_after(Some(&snapshot), (END / 2..END).map(header), PRODUCERS_MAX);
-    assert!(resumed == whole);
+    assert!(resumed == complete);
 }

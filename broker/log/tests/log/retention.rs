@@ -1,6 +1,6 @@
 //! Retention: which segments are deleted from the front of a log, and when.
 
-use crate::common::{Bench, NOW, batch, config, offsets};
+use crate::common::{Fixture, NOW, batch, config, offsets};
 use headwater_log::{Log, LogError, Now};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -15,13 +15,13 @@ fn later(ms: i64) -> Now {
 }
 
 /// Builds a log with one batch of three records per minute.
-fn filled(bench: &Bench, minutes: i64) -> Log {
-    let mut log = bench.open(config());
+fn filled_log(fixture: &Fixture, minutes: i64) -> Log {
+    let mut log = fixture.open(config());
     for minute in 0..minutes {
         log.append(&batch(3, minute), EPOCH, later(minute * 60_000))
             .unwrap();
     }
-    bench.sync(&mut log);
+    fixture.sync(&mut log);
     log
 }
 
@@ -31,9 +31,9 @@ fn retain(log: &mut Log, start: Offset) {
 }
 
 #[test]
-fn segments_go_when_their_last_record_is_old_enough() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 120);
+fn segments_are_deleted_when_their_last_record_expires() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 120);
     let mut config = config();
     config.retention_ms = Some(HOUR_MS as u64);
     log.set_config(config);
@@ -54,17 +54,17 @@ fn segments_go_when_their_last_record_is_old_enough() {
 }
 
 #[test]
-fn a_log_that_is_written_all_the_time_keeps_nothing_for_longer_than_twice_its_retention() {
-    let bench = Bench::new();
+fn a_continuously_written_log_keeps_nothing_longer_than_twice_its_retention() {
+    let fixture = Fixture::new();
     let mut config = config();
     config.segment_ms = u64::MAX;
     config.retention_ms = Some(HOUR_MS as u64);
-    let mut log = bench.open(config);
+    let mut log = fixture.open(config);
     let minutes = 300;
     for minute in 0..minutes {
         let now = later(minute * 60_000);
         log.append(&batch(3, minute), EPOCH, now).unwrap();
-        bench.sync(&mut log);
+        fixture.sync(&mut log);
         if let Some(start) = log.retention_plan(now, log.end()) {
             retain(&mut log, start);
         }
@@ -74,9 +74,9 @@ fn a_log_that_is_written_all_the_time_keeps_nothing_for_longer_than_twice_its_re
 }
 
 #[test]
-fn an_active_segment_that_is_wholly_expired_goes_as_well() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 1);
+fn a_fully_expired_active_segment_is_deleted_too() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 1);
     let mut config = config();
     config.segment_ms = u64::MAX;
     config.retention_ms = Some(30_000);
@@ -94,15 +94,15 @@ fn an_active_segment_that_is_wholly_expired_goes_as_well() {
     retain(&mut log, end);
     assert_eq!((log.size_bytes(), log.segment_count()), (0, 1));
     assert_eq!(
-        bench.append(&mut log, &batch(1, 0)).base_offset,
+        fixture.append(&mut log, &batch(1, 0)).base_offset,
         Offset::new(3)
     );
 }
 
 #[test]
-fn segments_go_while_enough_bytes_stay() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+fn segments_are_deleted_while_the_rest_covers_the_size_limit() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let mut config = config();
     config.retention_bytes = Some(9_000);
     log.set_config(config);
@@ -114,8 +114,8 @@ fn segments_go_while_enough_bytes_stay() {
 
 #[test]
 fn a_segment_rolls_when_its_first_record_is_old_enough() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 1);
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 1);
     let age = config().segment_ms as i64;
     assert!(!log.roll_if_due(later(age - 1)).unwrap());
     log.append(&batch(1, 0), EPOCH, later(age)).unwrap();
@@ -124,8 +124,8 @@ fn a_segment_rolls_when_its_first_record_is_old_enough() {
 
 #[test]
 fn nothing_is_unlinked_before_the_start_is_durable() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let (view, segments) = (log.view(), log.segment_count());
     let job = log.advance_start(Offset::new(500)).unwrap();
     assert!(!log.reclaim(10).unwrap());
@@ -142,21 +142,21 @@ fn nothing_is_unlinked_before_the_start_is_durable() {
     );
     assert_eq!(offsets(&log.view()).last(), Some(&599));
     drop(log);
-    let (log, report) = bench.reopen(config(), false);
+    let (log, report) = fixture.reopen(config(), false);
     assert_eq!(log.log_start(), Offset::new(500));
     assert_eq!(report.damaged, []);
 }
 
 #[test]
 fn deleting_everything_leaves_no_bytes_and_keeps_the_offsets() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 50);
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 50);
     retain(&mut log, Offset::new(150));
     assert_eq!((log.size_bytes(), log.segment_count()), (0, 1));
     let error = log.advance_start(Offset::new(151)).err().unwrap();
     assert!(matches!(error, LogError::OutOfRange { .. }), "{error}");
     drop(log);
-    let (log, _) = bench.reopen(config(), false);
+    let (log, _) = fixture.reopen(config(), false);
     assert_eq!(
         (log.log_start(), log.end()),
         (Offset::new(150), Offset::new(150))

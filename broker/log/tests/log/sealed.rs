@@ -1,16 +1,16 @@
 //! The information about sealed segments that the log provides to the tier.
 
-use crate::common::{Bench, KEY, NOW, batch_of, config};
+use crate::common::{Fixture, KEY, NOW, batch_of, config};
 use headwater_log::{Log, Now, producers_after};
 use headwater_record::{BatchHeader, LeaderEpoch, Offset, ProducerIdentity, batches};
 
 /// Builds a log with one batch of three records every 20 seconds, from seven producers in rotation.
 /// Epoch 6 starts in the middle of a segment.
-fn filled(bench: &Bench, count: u64) -> Log {
-    let mut log = bench.open(config());
+fn filled_log(fixture: &Fixture, count: u64) -> Log {
+    let mut log = fixture.open(config());
     for n in 0..count {
         if n == 40 {
-            bench.begin(&mut log, 6);
+            fixture.start_epoch(&mut log, 6);
         }
         let identity = ProducerIdentity {
             id: n as i64 % 7,
@@ -25,7 +25,7 @@ fn filled(bench: &Bench, count: u64) -> Log {
         log.append(&batch_of(identity, 3, n as i64), epoch, now)
             .unwrap();
     }
-    bench.sync(&mut log);
+    fixture.sync(&mut log);
     log
 }
 
@@ -41,9 +41,9 @@ fn headers(log: &Log, from: Offset, end: Offset) -> Vec<BatchHeader> {
 }
 
 #[test]
-fn sealed_segments_follow_each_other_up_to_the_limit() {
-    let bench = Bench::new();
-    let log = filled(&bench, 200);
+fn sealed_segments_are_contiguous_up_to_the_limit() {
+    let fixture = Fixture::new();
+    let log = filled_log(&fixture, 200);
     let sealed = log.sealed(Offset::MAX);
     assert_eq!(sealed.len(), log.segment_count() - 1);
     let mut base = Offset::ZERO;
@@ -51,7 +51,7 @@ fn sealed_segments_follow_each_other_up_to_the_limit() {
         assert_eq!(segment.base_offset, base);
         let path = Log::dir(KEY).join(format!("{:020}.log", base.get()));
         assert_eq!(
-            bench.disk.read(&path).unwrap().len() as u64,
+            fixture.disk.read(&path).unwrap().len() as u64,
             segment.size_bytes
         );
         // The time marker at or after the segment's end is at most a minute later than its last
@@ -70,8 +70,8 @@ fn sealed_segments_follow_each_other_up_to_the_limit() {
 
 #[test]
 fn a_segment_that_was_dropped_is_not_offered_again() {
-    let bench = Bench::new();
-    let mut log = filled(&bench, 200);
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 200);
     let sealed = log.sealed(Offset::MAX);
     let _not_reclaimed = log.drop_local(sealed[0].end_offset).unwrap();
     assert_eq!(log.sealed(Offset::MAX), sealed[1..]);
@@ -84,25 +84,25 @@ fn a_segment_that_was_dropped_is_not_offered_again() {
 }
 
 #[test]
-fn the_context_of_a_segment_is_what_holds_within_it() {
-    let bench = Bench::new();
-    let log = filled(&bench, 200);
+fn a_segment_context_has_the_epochs_and_append_times_of_its_range() {
+    let fixture = Fixture::new();
+    let log = filled_log(&fixture, 200);
     let sealed = log.sealed(Offset::MAX);
-    let began = Offset::new(120);
+    let epoch_6_start = Offset::new(120);
     for segment in &sealed {
         let (base, end) = (segment.base_offset, segment.end_offset);
         let context = log.segment_context(base, end).unwrap();
         let expected: Vec<(LeaderEpoch, Offset)> = [
-            (LeaderEpoch(5), Offset::ZERO, began),
-            (LeaderEpoch(6), began, Offset::MAX),
+            (LeaderEpoch(5), Offset::ZERO, epoch_6_start),
+            (LeaderEpoch(6), epoch_6_start, Offset::MAX),
         ]
         .into_iter()
         .filter(|&(_, start, stop)| start < end && stop > base)
         .map(|(epoch, start, _)| (epoch, start))
         .collect();
         assert_eq!(context.epochs, expected);
-        assert!(!context.append_marks.is_empty());
-        for (offset, ms) in &context.append_marks {
+        assert!(!context.append_markers.is_empty());
+        for (offset, ms) in &context.append_markers {
             assert!((base..end).contains(offset));
             assert_eq!(*ms, NOW.wall_ms + offset.get() as i64 / 3 * 20_000);
         }
@@ -113,24 +113,24 @@ fn the_context_of_a_segment_is_what_holds_within_it() {
 }
 
 #[test]
-fn a_snapshot_comes_along_if_it_is_there_and_sound() {
-    let bench = Bench::new();
-    let log = filled(&bench, 200);
+fn the_producer_snapshot_is_included_if_present_and_intact() {
+    let fixture = Fixture::new();
+    let log = filled_log(&fixture, 200);
     let newest = log.sealed(Offset::MAX).pop().unwrap();
     let (base, end) = (newest.base_offset, newest.end_offset);
     let path = Log::dir(KEY).join(format!("{:020}.producers", end.get()));
     let context = log.segment_context(base, end).unwrap();
-    assert_eq!(context.producers, bench.disk.read(&path));
-    bench.disk.corrupt(&path, 30, 1);
+    assert_eq!(context.producers, fixture.disk.read(&path));
+    fixture.disk.corrupt(&path, 30, 1);
     assert_eq!(log.segment_context(base, end).unwrap().producers, None);
     let within = Offset::new(end.get() - 1);
     assert_eq!(log.segment_context(base, within).unwrap().producers, None);
 }
 
 #[test]
-fn the_producer_state_goes_on_from_a_snapshot_by_headers_alone() {
-    let bench = Bench::new();
-    let log = filled(&bench, 200);
+fn producer_state_is_advanced_from_a_snapshot_using_only_headers() {
+    let fixture = Fixture::new();
+    let log = filled_log(&fixture, 200);
     let sealed = log.sealed(Offset::MAX);
     let [before, newest] = &sealed[sealed.len() - 2..] else {
         panic!("two segments");

@@ -102,7 +102,7 @@ impl Broker {
             (0, _) => Some(0),
             (_, Route::Here(partition)) => {
                 let shown = partition.published()?;
-                let appended_ms = blocking(move || shown.view.time_of(next)).await;
+                let appended_ms = blocking(move || shown.view.batch_timestamp(next)).await;
                 appended_ms.map(|appended_ms| now_ms.saturating_sub(appended_ms).max(0) as u64)
             }
             // Only the leader knows the append times.

@@ -210,7 +210,7 @@ fn what_a_full_disk_has_no_room_for_waits_for_it_and_fails_nothing() {
     let mark = full(SimOp::Allocate, "marks");
     let start = full(SimOp::Write, "/start");
     bench.append().unwrap();
-    WAIT.until_blocking("a mark is written", || disk.struck(mark) > 1);
+    WAIT.until_blocking("a mark is written", || disk.trigger_count(mark) > 1);
     WAIT.until_blocking("storage is full", || bench.storage.is_full());
     bench.assert_refused();
     std::thread::scope(|scope| {
@@ -219,7 +219,7 @@ fn what_a_full_disk_has_no_room_for_waits_for_it_and_fails_nothing() {
             let deleted = bench.handle.delete_records(None);
             runtime.unwrap().block_on(deleted)
         });
-        WAIT.until_blocking("a start is written", || disk.struck(start) > 2);
+        WAIT.until_blocking("a start is written", || disk.trigger_count(start) > 2);
         assert!(!deleted.is_finished() && !bench.storage.has_failed());
         disk.clear_faults();
         assert_eq!(
@@ -237,7 +237,7 @@ fn a_partition_is_opened_with_the_reserve_if_there_is_no_other_room() {
     let disk = SimDisk::new(1);
     let full = disk.inject(Fault::once(SimOp::CreateDir).on_path("topics").full());
     let bench = Bench::start_on(|_| Arc::new(disk.clone()));
-    assert!(disk.struck(full) == 1 && bench.storage.is_full());
+    assert!(disk.trigger_count(full) == 1 && bench.storage.is_full());
 }
 
 #[test]
@@ -254,7 +254,7 @@ fn a_stop_does_not_wait_for_room() {
             let deleted = bench.handle.delete_records(None);
             runtime.unwrap().block_on(deleted).unwrap_err()
         });
-        WAIT.until_blocking("a start is written", || disk.struck(start) > 2);
+        WAIT.until_blocking("a start is written", || disk.trigger_count(start) > 2);
         let (done, mut stopped) = oneshot::channel();
         bench.shard.send(Message::Stop { done });
         WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());

@@ -368,7 +368,7 @@ impl Place {
 
 /// Reads batches up to the log end, because followers also store uncommitted records.
 async fn read(view: LogView, from: Offset, bytes_max: usize) -> Result<ReadSlice, LogError> {
-    if let Some(slice) = view.read_now(from, Offset::MAX, bytes_max) {
+    if let Some(slice) = view.read_nowait(from, Offset::MAX, bytes_max) {
         return Ok(slice);
     }
     let read = tokio::task::spawn_blocking(move || view.read_copy(from, bytes_max));

@@ -32,7 +32,7 @@ fn entry(start: u64, end: u64) -> Entry {
 }
 
 fn lineage() -> Epochs {
-    Epochs::checked(&[(LeaderEpoch(1), at(0)), (LeaderEpoch(2), at(15))]).unwrap()
+    Epochs::from_entries(&[(LeaderEpoch(1), at(0)), (LeaderEpoch(2), at(15))]).unwrap()
 }
 
 fn manifest(ranges: &[(u64, u64)]) -> Manifest {

@@ -289,12 +289,12 @@ fn power_loss_at_any_call_leaves_the_identity_of_before_or_after() {
     ];
     let disk = SimDisk::new(5);
     let mut identity = new(&disk);
-    disk.keep_images();
+    disk.record_snapshots();
     for (number, step) in steps.into_iter().enumerate() {
         let before = identity.state.clone();
         step(&mut identity);
         let after = identity.state.clone();
-        let images = disk.take_images();
+        let images = disk.take_snapshots();
         assert!(images.len() >= 6);
         for image in images {
             for seed in 0..8 {
@@ -316,9 +316,9 @@ fn power_loss_at_any_call_leaves_the_identity_of_before_or_after() {
 #[test]
 fn power_loss_while_the_first_identity_is_made_leaves_an_empty_directory_or_it() {
     let disk = SimDisk::new(5);
-    disk.keep_images();
+    disk.record_snapshots();
     drop(new(&disk));
-    for image in disk.take_images() {
+    for image in disk.take_snapshots() {
         for seed in 0..8 {
             let opened = open(&image.crash(Survival::Seeded(seed)));
             assert_eq!(
@@ -337,7 +337,7 @@ fn what_could_not_be_written_is_not_taken_for_written() {
         let mut identity = running(&disk);
         let fault = disk.inject(Fault::once(op));
         assert!(identity.begin_incarnation(id(2), 0).is_err());
-        assert_eq!(disk.struck(fault), 1, "{op:?}");
+        assert_eq!(disk.trigger_count(fault), 1, "{op:?}");
         assert_eq!(identity.incarnations(), [id(1)]);
         drop(open(&disk.crash(Survival::Seeded(1))));
     }

@@ -130,7 +130,7 @@ fn commands_proposed_together_are_judged_one_by_one() {
 /// proposals that includes everything acknowledged.
 fn survives_power_loss_at_every_call(topics: u128, compact_bytes: u64) -> usize {
     let disk = SimDisk::new(7);
-    disk.keep_images();
+    disk.record_snapshots();
     let mut backend = open(&disk).unwrap();
     backend.log.compact_bytes = compact_bytes;
     let mut prefixes = vec![encode_image(&Image::default())];
@@ -156,13 +156,13 @@ fn survives_power_loss_at_every_call(topics: u128, compact_bytes: u64) -> usize 
             }
         }
     };
-    check(disk.take_images(), 0, &prefixes);
+    check(disk.take_snapshots(), 0, &prefixes);
     for command in commands(topics) {
         let acknowledged = prefixes.len() - 1;
         backend.propose(command).unwrap();
         backend.log.compact_bytes = compact_bytes;
         prefixes.push(encode_image(backend.image()));
-        check(disk.take_images(), acknowledged, &prefixes);
+        check(disk.take_snapshots(), acknowledged, &prefixes);
         check(vec![disk.snapshot()], acknowledged + 1, &prefixes);
     }
     images
@@ -186,9 +186,9 @@ fn power_loss_during_recovery_loses_nothing_either() {
     let image = filled(&disk, 2).image().clone();
     let torn = [log(&disk), vec![9; 100]].concat();
     disk.put(Path::new(LOG), &torn);
-    disk.keep_images();
+    disk.record_snapshots();
     drop(open(&disk).unwrap());
-    let images = disk.take_images();
+    let images = disk.take_snapshots();
     assert!(images.len() > 4);
     for step in images {
         for seed in 0..SEEDS_PER_IMAGE {
@@ -307,11 +307,11 @@ fn power_loss_while_a_restored_directory_gets_its_metadata_leaves_all_of_it_or_a
     let disk = SimDisk::new(7);
     disk.create_dir_all(Path::new("topics")).unwrap();
     disk.sync_dir(Path::new("")).unwrap();
-    disk.keep_images();
+    disk.record_snapshots();
     let image = level_1();
     drop(LocalBackend::create_with(Arc::new(disk.clone()), image.clone()).unwrap());
     let (mut whole, mut refused) = (0, 0);
-    for step in disk.take_images() {
+    for step in disk.take_snapshots() {
         let survivals = (0..SEEDS_PER_IMAGE).map(Survival::Seeded);
         for survival in survivals.chain([Survival::Nothing, Survival::Everything]) {
             match open(&step.crash(survival)) {
@@ -472,7 +472,7 @@ fn a_full_disk_refuses_and_the_next_command_is_accepted_once_there_is_space() {
     let command = Command::CreateTopic(create("t2", 2, 3));
     let error = backend.propose(command.clone()).unwrap_err();
     assert!(error.is_full(), "{error}");
-    assert_eq!(disk.struck(fault), 1);
+    assert_eq!(disk.trigger_count(fault), 1);
     assert_eq!(backend.image(), &before);
     backend.propose(command).unwrap();
     finds(&disk.crash(Survival::Nothing), backend.image());
@@ -490,7 +490,7 @@ fn after_a_failed_sync_nothing_more_is_accepted() {
             backend.propose(command.clone()),
             Err(MetadataError::Io { .. })
         ));
-        assert_eq!(disk.struck(fault), 1);
+        assert_eq!(disk.trigger_count(fault), 1);
         assert!(matches!(
             backend.propose(command),
             Err(MetadataError::Failed)
@@ -512,7 +512,7 @@ fn compaction_keeps_the_image_and_waits_while_the_disk_is_full() {
     backend.log.compact_bytes = 0;
     let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG_NEW).full());
     backend.propose(allocate(1)).unwrap();
-    assert_eq!((disk.struck(fault), backend.log.generation), (1, 1));
+    assert_eq!((disk.trigger_count(fault), backend.log.generation), (1, 1));
     finds(&disk.crash(Survival::Nothing), backend.image());
 
     let long = log(&disk).len();
@@ -539,7 +539,7 @@ fn a_compaction_that_fails_takes_nothing_back_but_ends_the_backend() {
         };
         let fault = disk.inject(fault);
         backend.propose(allocate(1)).unwrap();
-        assert_eq!(disk.struck(fault), 1, "{op:?}");
+        assert_eq!(disk.trigger_count(fault), 1, "{op:?}");
         let more = backend.propose(allocate(1));
         assert!(matches!(more, Err(MetadataError::Failed)));
         for survival in [Survival::Nothing, Survival::Everything] {

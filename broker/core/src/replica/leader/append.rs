@@ -1,6 +1,6 @@
 //! Validates and appends batches on the leader.
 
-use headwater_log::{Appended, ProducerCheck};
+use headwater_log::{AppendedBatch, ProducerCheck};
 
 use super::Leader;
 use super::age::check_age;
@@ -156,7 +156,7 @@ impl Leader {
         local: &LocalLog,
         context: &TurnContext,
         append: &Append,
-    ) -> Result<Option<Appended>, Refusal> {
+    ) -> Result<Option<AppendedBatch>, Refusal> {
         match local.log.check_producer(&append.batch, context.now) {
             ProducerCheck::Fresh => {}
             ProducerCheck::Duplicate(appended) => return Ok(Some(appended)),
@@ -176,7 +176,7 @@ impl Leader {
             }
             ProducerCheck::Unknown {
                 may_have_expired,
-                has_room,
+                has_capacity: has_room,
             } => {
                 let is_new = self.in_sync.partition_epoch() == 0;
                 check_resume(append, may_have_expired, is_new)?;

@@ -1,7 +1,7 @@
 //! Distinguishes a retry from a reused sequence when the bytes differ.
 
 use headwater_log::planted::{self, Bug};
-use headwater_log::{Appended, Log};
+use headwater_log::{AppendedBatch, Log};
 use headwater_record::{Batch, RecordError};
 use headwater_settings::MESSAGE_BYTES_MAX;
 
@@ -10,7 +10,7 @@ use crate::replica::effect::{Append, DuplicateIf, Refusal};
 
 /// Whether a batch is a retry of the one stored under its sequences. A stored batch that is damaged
 /// or only in the tier counts as different, because a false match would lose records.
-pub(super) fn is_sent_again(log: &Log, append: &Append, stored: &Appended) -> bool {
+pub(super) fn is_sent_again(log: &Log, append: &Append, stored: &AppendedBatch) -> bool {
     let read = || {
         let slice = log.view().read(stored.base_offset, log.end(), 0).ok()?;
         Batch::verify(slice.bytes, usize::MAX).ok()

@@ -181,7 +181,11 @@ fn on_a_disk_that_is_too_full_to_roll_the_copies_go_all_the_same() {
     bench.storage_full = true;
     let fault = bench.disk.inject(Fault::once(SimOp::Open).full());
     assert_eq!(bench.settle(Input::Tick), (0, 3, 1));
-    assert_eq!(bench.disk.struck(fault), 1, "the active segment was due");
+    assert_eq!(
+        bench.disk.trigger_count(fault),
+        1,
+        "the active segment was due"
+    );
 }
 
 #[test]

@@ -92,8 +92,8 @@ fn for_each_page(
 #[derive(Clone, Default)]
 pub(super) struct Content {
     /// The page cache.
-    live: Image,
-    medium: Image,
+    cache: Image,
+    device: Image,
     /// Pages that the next sync writes to the device.
     dirty: BTreeSet<usize>,
     /// Inclusive ranges of unsynced file lengths, any of which may survive power loss.
@@ -110,62 +110,62 @@ impl Content {
     }
 
     pub(super) fn len(&self) -> u64 {
-        self.live.len
+        self.cache.len
     }
 
     pub(super) fn allocated_pages(&self) -> u64 {
-        self.live.pages.iter().flatten().count() as u64
+        self.cache.pages.iter().flatten().count() as u64
     }
 
     /// Returns how many bytes of a write fit if only `pages_max` pages can be allocated.
-    pub(super) fn fitting(&self, position: u64, count: usize, mut pages_max: u64) -> usize {
-        let mut fitting = count;
+    pub(super) fn fitting_bytes(&self, position: u64, count: usize, mut pages_max: u64) -> usize {
+        let mut fitting_bytes = count;
         for_each_page(position, count, |number, _, at| {
-            if self.live.page(number).is_none() {
+            if self.cache.page(number).is_none() {
                 match pages_max.checked_sub(1) {
-                    Some(left) => pages_max = left,
-                    None => fitting = fitting.min(at),
+                    Some(remaining) => pages_max = remaining,
+                    None => fitting_bytes = fitting_bytes.min(at),
                 }
             }
         });
-        fitting
+        fitting_bytes
     }
 
     pub(super) fn read(&self, buf: &mut [u8], position: u64) -> usize {
-        self.live.read(buf, position)
+        self.cache.read(buf, position)
     }
 
     /// Evicts the range's clean pages from the page cache, then reads. This exposes data lost by a
     /// failed sync.
-    pub(super) fn read_medium(&mut self, buf: &mut [u8], position: u64) -> usize {
+    pub(super) fn read_uncached(&mut self, buf: &mut [u8], position: u64) -> usize {
         for_each_page(position, buf.len(), |number, _, _| {
-            if !self.dirty.contains(&number) && number < self.live.pages.len() {
-                *self.live.slot(number) = self.medium.page(number);
+            if !self.dirty.contains(&number) && number < self.cache.pages.len() {
+                *self.cache.slot(number) = self.device.page(number);
             }
         });
-        self.live.read(buf, position)
+        self.cache.read(buf, position)
     }
 
     pub(super) fn write(&mut self, bytes: &[u8], position: u64) {
         for_each_page(position, bytes.len(), |number, within, at| {
             let piece = &bytes[at..at + within.len()];
-            self.live.page_mut(number)[within].copy_from_slice(piece);
+            self.cache.page_mut(number)[within].copy_from_slice(piece);
             self.dirty.insert(number);
         });
         let end = position + bytes.len() as u64;
-        if end > self.live.len && !bytes.is_empty() {
-            self.unsynced_lens.push((self.live.len, end));
-            self.live.len = end;
+        if end > self.cache.len && !bytes.is_empty() {
+            self.unsynced_lens.push((self.cache.len, end));
+            self.cache.len = end;
         }
     }
 
     pub(super) fn set_len(&mut self, len: u64) {
-        if len < self.live.len {
+        if len < self.cache.len {
             let first = len as usize / PAGE_BYTES;
             self.dirty
-                .extend(first..self.live.pages.len().max(self.medium.pages.len()));
+                .extend(first..self.cache.pages.len().max(self.device.pages.len()));
         }
-        self.live.set_len(len);
+        self.cache.set_len(len);
         self.unsynced_lens.push((len, len));
     }
 
@@ -174,17 +174,17 @@ impl Content {
     pub(super) fn allocate(&mut self, len: u64, pages_max: u64) -> bool {
         let pages = len.div_ceil(PAGE_BYTES as u64) as usize;
         let holes: Vec<usize> = (0..pages)
-            .filter(|number| self.live.page(*number).is_none())
+            .filter(|number| self.cache.page(*number).is_none())
             .collect();
         if holes.len() as u64 > pages_max {
             return false;
         }
         let zeros = Arc::new([0; PAGE_BYTES]);
         for number in holes {
-            *self.live.slot(number) = Some(Arc::clone(&zeros));
+            *self.cache.slot(number) = Some(Arc::clone(&zeros));
         }
-        if len > self.live.len {
-            self.live.len = len;
+        if len > self.cache.len {
+            self.cache.len = len;
             self.unsynced_lens.push((len, len));
         }
         true
@@ -192,9 +192,9 @@ impl Content {
 
     pub(super) fn sync(&mut self) {
         for number in std::mem::take(&mut self.dirty) {
-            *self.medium.slot(number) = self.live.page(number);
+            *self.device.slot(number) = self.cache.page(number);
         }
-        self.medium.set_len(self.live.len);
+        self.device.set_len(self.cache.len);
         self.unsynced_lens.clear();
     }
 
@@ -202,7 +202,7 @@ impl Content {
     pub(super) fn fail_sync(&mut self, rng: &mut Rng) {
         for number in std::mem::take(&mut self.dirty) {
             if rng.below(2) == 0 {
-                *self.medium.slot(number) = self.live.page(number);
+                *self.device.slot(number) = self.cache.page(number);
             }
         }
     }
@@ -213,15 +213,15 @@ impl Content {
         let pick = rng.below(self.dirty.len() as u64 + 1) as usize;
         if let Some(number) = self.dirty.iter().nth(pick).copied() {
             self.dirty.remove(&number);
-            *self.medium.slot(number) = self.live.page(number);
+            *self.device.slot(number) = self.cache.page(number);
         }
     }
 
     /// Returns the file as power loss leaves it.
     pub(super) fn crashed(&self, survival: Survival, rng: &mut Rng) -> Content {
-        let mut image = self.medium.clone();
+        let mut image = self.device.clone();
         for number in &self.dirty {
-            let (new, old) = (self.live.page(*number), self.medium.page(*number));
+            let (new, old) = (self.cache.page(*number), self.device.page(*number));
             let kept = match survival {
                 Survival::Nothing => old,
                 Survival::Everything => new,
@@ -235,22 +235,22 @@ impl Content {
             *image.slot(*number) = kept;
         }
         let len = match survival {
-            Survival::Nothing => self.medium.len,
-            Survival::Everything => self.live.len,
-            Survival::Seeded(_) => self.some_len(rng),
+            Survival::Nothing => self.device.len,
+            Survival::Everything => self.cache.len,
+            Survival::Seeded(_) => self.random_surviving_len(rng),
         };
         image.set_len(len);
         Content {
-            live: image.clone(),
-            medium: image,
+            cache: image.clone(),
+            device: image,
             ..Content::default()
         }
     }
 
-    fn some_len(&self, rng: &mut Rng) -> u64 {
+    fn random_surviving_len(&self, rng: &mut Rng) -> u64 {
         let pick = rng.below(self.unsynced_lens.len() as u64 + 1) as usize;
         let Some((first, last)) = self.unsynced_lens.get(pick) else {
-            return self.medium.len;
+            return self.device.len;
         };
         match rng.below(3) {
             0 => *first,
@@ -262,23 +262,23 @@ impl Content {
     /// Simulates external corruption: flips a bit in both the cache and the device.
     pub(super) fn flip(&mut self, byte: u64, bit: u8) {
         assert!(
-            byte < self.live.len && bit < 8,
+            byte < self.cache.len && bit < 8,
             "byte {byte} bit {bit} is in the file"
         );
         let (number, within) = (byte as usize / PAGE_BYTES, byte as usize % PAGE_BYTES);
-        self.live.page_mut(number)[within] ^= 1 << bit;
-        self.medium.page_mut(number)[within] ^= 1 << bit;
+        self.cache.page_mut(number)[within] ^= 1 << bit;
+        self.device.page_mut(number)[within] ^= 1 << bit;
     }
 
     /// Simulates external corruption: truncates both the cache and the device.
-    pub(super) fn cut(&mut self, len: u64) {
+    pub(super) fn truncate_durably(&mut self, len: u64) {
         self.set_len(len);
         self.sync();
     }
 
     pub(super) fn bytes(&self) -> Vec<u8> {
-        let mut bytes = vec![0; self.live.len as usize];
-        self.live.read(&mut bytes, 0);
+        let mut bytes = vec![0; self.cache.len as usize];
+        self.cache.read(&mut bytes, 0);
         bytes
     }
 }
@@ -286,8 +286,8 @@ impl Content {
 /// Builds a torn page: the first bytes of `head`, and the rest of `tail`.
 fn torn(head: Option<Page>, tail: Option<Page>, rng: &mut Rng) -> Page {
     let mut page = tail.unwrap_or_else(|| Arc::new([0; PAGE_BYTES]));
-    let cut = rng.below(PAGE_BYTES as u64 + 1) as usize;
+    let split_at = rng.below(PAGE_BYTES as u64 + 1) as usize;
     let head = head.unwrap_or_else(|| Arc::new([0; PAGE_BYTES]));
-    Arc::make_mut(&mut page)[..cut].copy_from_slice(&head[..cut]);
+    Arc::make_mut(&mut page)[..split_at].copy_from_slice(&head[..split_at]);
     page
 }

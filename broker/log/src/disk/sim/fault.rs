@@ -21,7 +21,7 @@ pub enum SimOp {
     /// `DiskFile::allocate`.
     Allocate,
     /// `Disk::exists`, `Disk::list` and `DiskFile::len`.
-    Look,
+    Stat,
     /// `Disk::create_dir_all`.
     CreateDir,
     /// `Disk::rename`.
@@ -116,21 +116,21 @@ impl Faults {
         FaultId(self.armed.len() - 1)
     }
 
-    pub(super) fn struck(&self, FaultId(number): FaultId) -> u64 {
+    pub(super) fn trigger_count(&self, FaultId(number): FaultId) -> u64 {
         self.armed[number].2
     }
 
     /// Counts a call and returns an error if a fault triggers.
     pub(super) fn check(&mut self, op: SimOp, path: &Path) -> io::Result<()> {
         let mut error = None;
-        for (fault, calls, struck) in &mut self.armed {
+        for (fault, calls, triggered) in &mut self.armed {
             let op_matches = fault.op.is_none_or(|wanted| wanted == op);
             if !op_matches || !path.to_string_lossy().contains(&fault.path_part) {
                 continue;
             }
             *calls += 1;
-            if *calls > fault.skip && *struck < fault.times {
-                *struck += 1;
+            if *calls > fault.skip && *triggered < fault.times {
+                *triggered += 1;
                 error = Some(io::Error::from_raw_os_error(fault.errno));
             }
         }

@@ -23,7 +23,7 @@ fn outcomes(disk: &SimDisk) -> Vec<Option<Vec<u8>>> {
 }
 
 #[test]
-fn the_simulated_disk_keeps_the_contract() {
+fn the_simulated_disk_satisfies_the_contract() {
     suite::run(|| SimDisk::new(0));
 }
 
@@ -38,7 +38,7 @@ fn synced_bytes_survive_every_crash() {
 }
 
 #[test]
-fn unsynced_pages_are_kept_or_lost_or_torn_each_on_its_own() {
+fn unsynced_pages_are_independently_kept_lost_or_torn() {
     let (disk, file) = with_synced_file();
     file.write_at(&[&[2; 10_000]], 0).unwrap();
     let outcomes: Vec<Vec<u8>> = outcomes(&disk).into_iter().flatten().collect();
@@ -89,7 +89,7 @@ fn a_page_may_survive_as_it_was_between_two_writes() {
 }
 
 #[test]
-fn an_unsynced_length_may_be_any_between() {
+fn unsynced_length_may_be_anywhere_between_old_and_new() {
     let (disk, file) = with_synced_file();
     file.write_at(&[&[2; 5_000]], 10_000).unwrap();
     let lens: Vec<usize> = outcomes(&disk).iter().flatten().map(Vec::len).collect();
@@ -106,7 +106,7 @@ fn an_unsynced_length_may_be_any_between() {
 }
 
 #[test]
-fn an_unsynced_cut_may_be_lost_and_a_synced_one_never() {
+fn unsynced_truncation_may_be_lost_but_a_synced_one_never() {
     let (disk, file) = with_synced_file();
     file.truncate(3).unwrap();
     let lens: Vec<usize> = outcomes(&disk).iter().flatten().map(Vec::len).collect();
@@ -150,19 +150,19 @@ fn a_rename_between_directories_is_atomic_and_needs_both_synced() {
     disk.put(Path::new("a/f"), b"data");
     disk.put(Path::new("b/other"), b"");
     disk.rename(Path::new("a/f"), Path::new("b/f")).unwrap();
-    let places = |disk: &SimDisk| -> Vec<bool> {
-        let places = (0..50).map(|seed| {
+    let renamed = |disk: &SimDisk| -> Vec<bool> {
+        let renamed = (0..50).map(|seed| {
             let after = disk.crash(Survival::Seeded(seed));
             let found = ["a/f", "b/f"].map(|path| after.read(Path::new(path)).is_some());
             assert!(found[0] != found[1], "seed {seed}: {found:?}");
             found[1]
         });
-        places.collect()
+        renamed.collect()
     };
     disk.sync_dir(Path::new("b")).unwrap();
-    assert!(places(&disk).contains(&true) && places(&disk).contains(&false));
+    assert!(renamed(&disk).contains(&true) && renamed(&disk).contains(&false));
     disk.sync_dir(Path::new("a")).unwrap();
-    assert!(!places(&disk).contains(&false));
+    assert!(!renamed(&disk).contains(&false));
 }
 
 #[test]
@@ -171,16 +171,19 @@ fn a_link_is_durable_when_the_directory_of_the_new_name_was_synced() {
     disk.put(Path::new("a/f"), b"data");
     disk.put(Path::new("b/other"), b"");
     disk.link(Path::new("a/f"), Path::new("b/f")).unwrap();
-    let found = |disk: &SimDisk, path: &str| -> Vec<bool> {
+    let survives = |disk: &SimDisk, path: &str| -> Vec<bool> {
         let after = (0..50).map(|seed| disk.crash(Survival::Seeded(seed)));
         after
             .map(|after| after.read(Path::new(path)).is_some())
             .collect()
     };
     disk.sync_dir(Path::new("a")).unwrap();
-    let linked = found(&disk, "b/f");
+    let linked = survives(&disk, "b/f");
     assert!(linked.contains(&true) && linked.contains(&false));
-    assert!(!found(&disk, "a/f").contains(&false), "the old name stays");
+    assert!(
+        !survives(&disk, "a/f").contains(&false),
+        "the old name stays"
+    );
     disk.sync_dir(Path::new("b")).unwrap();
     disk.remove_file(Path::new("a/f")).unwrap();
     disk.sync_dir(Path::new("a")).unwrap();
@@ -190,7 +193,7 @@ fn a_link_is_durable_when_the_directory_of_the_new_name_was_synced() {
 }
 
 #[test]
-fn a_file_takes_its_space_once_and_until_its_last_name_goes() {
+fn file_uses_its_space_once_until_its_last_link_is_removed() {
     let disk = SimDisk::new(1);
     disk.put(Path::new("f"), &[1; 4096]);
     disk.set_capacity(3 * 4096);
@@ -207,18 +210,18 @@ fn a_file_takes_its_space_once_and_until_its_last_name_goes() {
 }
 
 #[test]
-fn a_link_that_was_ordered_to_fail_leaves_no_name() {
+fn failed_link_leaves_no_name() {
     let disk = SimDisk::new(1);
     disk.put(Path::new("f"), b"data");
     let fault = disk.inject(Fault::once(SimOp::Link).on_path("g"));
     disk.link(Path::new("f"), Path::new("g")).unwrap_err();
-    assert_eq!(disk.struck(fault), 1);
+    assert_eq!(disk.trigger_count(fault), 1);
     assert_eq!(disk.read(Path::new("g")), None);
     disk.link(Path::new("f"), Path::new("g")).unwrap();
 }
 
 #[test]
-fn a_durable_change_brings_along_the_earlier_ones_of_its_names() {
+fn durable_change_implies_earlier_changes_to_the_same_names() {
     let disk = SimDisk::new(1);
     disk.put(Path::new("a/f"), b"first");
     disk.put(Path::new("b/other"), b"");
@@ -231,7 +234,7 @@ fn a_durable_change_brings_along_the_earlier_ones_of_its_names() {
 }
 
 #[test]
-fn after_a_failed_sync_a_good_one_makes_nothing_durable() {
+fn successful_sync_after_a_failed_one_makes_nothing_durable() {
     let mut lost = 0;
     for seed in 0..20 {
         let disk = SimDisk::new(seed);
@@ -245,16 +248,16 @@ fn after_a_failed_sync_a_good_one_makes_nothing_durable() {
             Some(rustix::io::Errno::IO.raw_os_error())
         );
         file.sync().unwrap();
-        assert_eq!(disk.struck(fault), 1);
+        assert_eq!(disk.trigger_count(fault), 1);
 
         let mut cached = [0; 4];
         file.read_at(&mut cached, 0).unwrap();
         assert_eq!(cached, [2; 4], "the page cache hides the loss");
-        let on_medium = disk.crash(Survival::Everything).read(Path::new(F)).unwrap();
+        let on_device = disk.crash(Survival::Everything).read(Path::new(F)).unwrap();
         let mut seen = [0; 4];
         file.read_at_medium(&mut seen, 0).unwrap();
-        assert_eq!(seen.to_vec(), on_medium, "a read past the cache shows it");
-        lost += u32::from(on_medium == [1; 4]);
+        assert_eq!(seen.to_vec(), on_device, "a read past the cache shows it");
+        lost += u32::from(on_device == [1; 4]);
     }
     assert!((1..20).contains(&lost), "{lost} of 20 lost");
 }
@@ -275,7 +278,7 @@ fn a_failed_write_leaves_some_of_its_bytes() {
 }
 
 #[test]
-fn a_fault_strikes_the_calls_that_were_asked_for_and_counts_them() {
+fn fault_hits_the_selected_calls_and_counts_them() {
     let disk = SimDisk::new(1);
     let (one, other) = (open(&disk, "one"), open(&disk, "other"));
     let fault = disk.inject(
@@ -291,7 +294,7 @@ fn a_fault_strikes_the_calls_that_were_asked_for_and_counts_them() {
     assert_eq!(error.kind(), io::ErrorKind::StorageFull);
     one.write_at(&[b"x"], 0).unwrap_err();
     one.write_at(&[b"x"], 0).unwrap();
-    assert_eq!(disk.struck(fault), 2);
+    assert_eq!(disk.trigger_count(fault), 2);
     disk.inject(Fault::every());
     assert!(disk.list(Path::new("")).is_err() && one.sync().is_err());
     disk.clear_faults();
@@ -299,7 +302,7 @@ fn a_fault_strikes_the_calls_that_were_asked_for_and_counts_them() {
 }
 
 #[test]
-fn a_full_disk_takes_what_fits_and_space_comes_back_with_removal() {
+fn full_disk_accepts_what_fits_and_removal_frees_space() {
     let disk = SimDisk::new(1);
     disk.set_capacity(3 * 4096);
     let file = open(&disk, F);
@@ -329,7 +332,7 @@ fn a_full_disk_takes_what_fits_and_space_comes_back_with_removal() {
 }
 
 #[test]
-fn damage_from_outside_shows_in_cache_and_medium() {
+fn external_damage_is_visible_in_the_cache_and_on_the_device() {
     let (disk, file) = with_synced_file();
     disk.corrupt(Path::new(F), 5_000, 3);
     let mut byte = [0];
@@ -349,17 +352,17 @@ fn damage_from_outside_shows_in_cache_and_medium() {
 }
 
 #[test]
-fn an_image_is_kept_after_every_change_and_stays_as_it_was() {
+fn an_immutable_snapshot_is_recorded_after_every_change() {
     let disk = SimDisk::new(1);
-    disk.keep_images();
+    disk.record_snapshots();
     let file = open(&disk, F);
     file.write_at(&[b"one"], 0).unwrap();
     file.read_at(&mut [0], 0).unwrap();
     file.write_at(&[b"two"], 0).unwrap();
     let read = |image: &SimDisk| image.read(Path::new(F)).unwrap();
-    let images: Vec<Vec<u8>> = disk.take_images().iter().map(read).collect();
+    let images: Vec<Vec<u8>> = disk.take_snapshots().iter().map(read).collect();
     assert_eq!(images, [b"".as_slice(), b"one", b"two"]);
-    assert!(disk.take_images().is_empty());
+    assert!(disk.take_snapshots().is_empty());
 }
 
 #[test]

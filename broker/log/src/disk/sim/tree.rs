@@ -11,7 +11,7 @@ pub(super) type NodeId = u64;
 const ROOT: NodeId = 0;
 
 /// A directory entry: the parent directory and the name.
-type Place = (NodeId, String);
+type DirEntry = (NodeId, String);
 
 #[derive(Clone)]
 enum Node {
@@ -19,11 +19,11 @@ enum Node {
         live: BTreeMap<String, NodeId>,
         durable: BTreeMap<String, NodeId>,
     },
-    /// `names` is the link count: the number of live directory entries for this file.
+    /// `link_count` is the link count: the number of live directory entries for this file.
     File {
         content: Content,
         handles: u32,
-        names: u32,
+        link_count: u32,
     },
 }
 
@@ -33,18 +33,18 @@ enum Node {
 struct Change {
     node: NodeId,
     /// The entry to remove, unless it now refers to another node.
-    from: Option<Place>,
+    from: Option<DirEntry>,
     /// The entry to create or replace.
-    to: Option<Place>,
+    to: Option<DirEntry>,
     unsynced: BTreeSet<NodeId>,
 }
 
 impl Change {
-    fn touches(&self, places: &BTreeSet<Place>) -> bool {
+    fn touches(&self, entries: &BTreeSet<DirEntry>) -> bool {
         [&self.from, &self.to]
             .into_iter()
             .flatten()
-            .any(|place| places.contains(place))
+            .any(|entry| entries.contains(entry))
     }
 }
 
@@ -54,7 +54,7 @@ pub(super) struct Tree {
     next: NodeId,
     changes: Vec<Change>,
     /// Node count after the last garbage collection.
-    nodes_swept: usize,
+    nodes_after_gc: usize,
 }
 
 impl Tree {
@@ -67,7 +67,7 @@ impl Tree {
             nodes: BTreeMap::from([(ROOT, root)]),
             next: ROOT + 1,
             changes: vec![],
-            nodes_swept: 1,
+            nodes_after_gc: 1,
         }
     }
 
@@ -102,7 +102,7 @@ impl Tree {
         matches!(self.nodes[&node], Node::Dir { .. })
     }
 
-    fn place(&self, path: &Path) -> io::Result<Place> {
+    fn entry_for(&self, path: &Path) -> io::Result<DirEntry> {
         let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?;
         let dir = self.find(path.parent().unwrap_or(Path::new("")))?;
         self.dir(dir)?;
@@ -128,11 +128,11 @@ impl Tree {
     /// All files by path.
     pub(super) fn files(&self) -> BTreeMap<PathBuf, &Content> {
         let mut files = BTreeMap::new();
-        let mut open = vec![(PathBuf::new(), ROOT)];
-        while let Some((path, node)) = open.pop() {
+        let mut pending = vec![(PathBuf::new(), ROOT)];
+        while let Some((path, node)) = pending.pop() {
             match &self.nodes[&node] {
                 Node::Dir { live, .. } => {
-                    open.extend(live.iter().map(|(name, node)| (path.join(name), *node)));
+                    pending.extend(live.iter().map(|(name, node)| (path.join(name), *node)));
                 }
                 Node::File { content, .. } => {
                     files.insert(path, content);
@@ -167,10 +167,10 @@ impl Tree {
                 let node = Node::File {
                     content: Content::default(),
                     handles: 0,
-                    names: 0,
+                    link_count: 0,
                 };
-                let place = self.place(path)?;
-                self.add(place, node)
+                let entry = self.entry_for(path)?;
+                self.add(entry, node)
             }
             found => found?,
         };
@@ -184,17 +184,17 @@ impl Tree {
         if let Some(Node::File { handles, .. }) = self.nodes.get_mut(&file) {
             *handles -= 1;
         }
-        self.sweep();
+        self.collect_garbage();
     }
 
     pub(super) fn create_dir_all(&mut self, path: &Path) -> io::Result<()> {
-        let mut made = PathBuf::new();
+        let mut created = PathBuf::new();
         for name in path {
-            made.push(name);
-            if !self.exists(&made)? {
-                let place = self.place(&made)?;
+            created.push(name);
+            if !self.exists(&created)? {
+                let entry = self.entry_for(&created)?;
                 self.add(
-                    place,
+                    entry,
                     Node::Dir {
                         live: BTreeMap::new(),
                         durable: BTreeMap::new(),
@@ -210,7 +210,7 @@ impl Tree {
 
     pub(super) fn rename(&mut self, from: &Path, to: &Path) -> io::Result<()> {
         let node = self.find(from)?;
-        let (from_place, to_place) = (self.place(from)?, self.place(to)?);
+        let (from_entry, to_entry) = (self.entry_for(from)?, self.entry_for(to)?);
         if to.starts_with(from) && to != from {
             return Err(io::ErrorKind::InvalidInput.into());
         }
@@ -225,27 +225,27 @@ impl Tree {
                 _ => {}
             }
         }
-        self.change(node, Some(from_place), Some(to_place));
+        self.change(node, Some(from_entry), Some(to_entry));
         Ok(())
     }
 
     pub(super) fn link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
         let node = self.find(from)?;
-        let to_place = self.place(to)?;
+        let to_entry = self.entry_for(to)?;
         if self.exists(to)? {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
         if self.is_dir(node) {
             return Err(io::ErrorKind::PermissionDenied.into());
         }
-        self.change(node, None, Some(to_place));
+        self.change(node, None, Some(to_entry));
         Ok(())
     }
 
     pub(super) fn remove_file(&mut self, path: &Path) -> io::Result<()> {
         let node = self.file(path)?;
-        let place = self.place(path)?;
-        self.change(node, Some(place), None);
+        let entry = self.entry_for(path)?;
+        self.change(node, Some(entry), None);
         Ok(())
     }
 
@@ -254,34 +254,34 @@ impl Tree {
         if !self.dir(node)?.is_empty() {
             return Err(io::ErrorKind::DirectoryNotEmpty.into());
         }
-        let place = self.place(path)?;
-        self.change(node, Some(place), None);
+        let entry = self.entry_for(path)?;
+        self.change(node, Some(entry), None);
         Ok(())
     }
 
-    fn add(&mut self, place: Place, node: Node) -> NodeId {
+    fn add(&mut self, entry: DirEntry, node: Node) -> NodeId {
         let id = self.next;
         self.next += 1;
         self.nodes.insert(id, node);
-        self.change(id, None, Some(place));
+        self.change(id, None, Some(entry));
         id
     }
 
-    fn change(&mut self, node: NodeId, from: Option<Place>, to: Option<Place>) {
+    fn change(&mut self, node: NodeId, from: Option<DirEntry>, to: Option<DirEntry>) {
         if let Some((dir, name)) = &from {
             self.dir_mut(*dir).remove(name);
-            self.count_name(node, -1);
+            self.adjust_link_count(node, -1);
         }
         if let Some((dir, name)) = &to {
             if let Some(replaced) = self.dir_mut(*dir).insert(name.clone(), node) {
-                self.count_name(replaced, -1);
+                self.adjust_link_count(replaced, -1);
             }
-            self.count_name(node, 1);
+            self.adjust_link_count(node, 1);
         }
         let unsynced = [&from, &to]
             .into_iter()
             .flatten()
-            .map(|place| place.0)
+            .map(|entry| entry.0)
             .collect();
         self.changes.push(Change {
             node,
@@ -289,26 +289,31 @@ impl Tree {
             to,
             unsynced,
         });
-        self.sweep();
+        self.collect_garbage();
     }
 
-    fn count_name(&mut self, node: NodeId, more: i32) {
-        if let Some(Node::File { names, .. }) = self.nodes.get_mut(&node) {
-            *names = names.strict_add_signed(more);
+    fn adjust_link_count(&mut self, node: NodeId, delta: i32) {
+        if let Some(Node::File {
+            link_count: names, ..
+        }) = self.nodes.get_mut(&node)
+        {
+            *names = names.strict_add_signed(delta);
         }
     }
 
     /// Recomputes the link count of every file.
-    fn count_names(&mut self) {
-        let mut leads_to = Vec::new();
+    fn recount_links(&mut self) {
+        let mut targets = Vec::new();
         for node in self.nodes.values_mut() {
             match node {
-                Node::Dir { live, .. } => leads_to.extend(live.values().copied()),
-                Node::File { names, .. } => *names = 0,
+                Node::Dir { live, .. } => targets.extend(live.values().copied()),
+                Node::File {
+                    link_count: names, ..
+                } => *names = 0,
             }
         }
-        for node in leads_to {
-            self.count_name(node, 1);
+        for node in targets {
+            self.adjust_link_count(node, 1);
         }
     }
 
@@ -318,7 +323,7 @@ impl Tree {
             Node::File {
                 content,
                 handles,
-                names,
+                link_count: names,
             } if *names > 0 || *handles > 0 => content.allocated_pages(),
             _ => 0,
         });
@@ -335,11 +340,11 @@ impl Tree {
         }
         // Earlier changes to the same entries become durable too; applied later, they would undo
         // this one.
-        let mut places = BTreeSet::new();
+        let mut entries = BTreeSet::new();
         let mut durable: Vec<Change> = Vec::new();
         for change in std::mem::take(&mut self.changes).into_iter().rev() {
-            if change.unsynced.is_empty() || change.touches(&places) {
-                places.extend(change.from.clone().into_iter().chain(change.to.clone()));
+            if change.unsynced.is_empty() || change.touches(&entries) {
+                entries.extend(change.from.clone().into_iter().chain(change.to.clone()));
                 durable.push(change);
             } else {
                 self.changes.push(change);
@@ -350,7 +355,7 @@ impl Tree {
             .iter()
             .rev()
             .for_each(|change| self.make_durable(change));
-        self.sweep();
+        self.collect_garbage();
         Ok(())
     }
 
@@ -389,7 +394,7 @@ impl Tree {
         }
         // Count only reachable links: an entry in a lost directory does not count.
         let mut tree = tree.without_handles();
-        tree.count_names();
+        tree.recount_links();
         tree
     }
 
@@ -400,32 +405,32 @@ impl Tree {
                 *handles = 0;
             }
         }
-        self.nodes_swept = 0;
-        self.sweep();
+        self.nodes_after_gc = 0;
+        self.collect_garbage();
         self
     }
 
     /// Drops unreachable nodes, once the node count has doubled since the last collection.
-    fn sweep(&mut self) {
-        if self.nodes.len() < 2 * self.nodes_swept + 16 && self.nodes_swept > 0 {
+    fn collect_garbage(&mut self) {
+        if self.nodes.len() < 2 * self.nodes_after_gc + 16 && self.nodes_after_gc > 0 {
             return;
         }
-        let mut open: Vec<NodeId> = vec![ROOT];
+        let mut pending: Vec<NodeId> = vec![ROOT];
         for change in &self.changes {
-            open.push(change.node);
-            open.extend(change.from.iter().chain(&change.to).map(|place| place.0));
+            pending.push(change.node);
+            pending.extend(change.from.iter().chain(&change.to).map(|entry| entry.0));
         }
         let mut reached = BTreeSet::new();
-        while let Some(node) = open.pop() {
+        while let Some(node) = pending.pop() {
             if reached.insert(node)
                 && let Node::Dir { live, durable } = &self.nodes[&node]
             {
-                open.extend(live.values().chain(durable.values()));
+                pending.extend(live.values().chain(durable.values()));
             }
         }
         self.nodes.retain(|id, node| {
             reached.contains(id) || matches!(node, Node::File { handles: 1.., .. })
         });
-        self.nodes_swept = self.nodes.len();
+        self.nodes_after_gc = self.nodes.len();
     }
 }

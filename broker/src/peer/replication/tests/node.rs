@@ -16,7 +16,7 @@ use headwater_core::names::TopicName;
 use headwater_core::replica::{Acks, Outcome, Peer, Refusal};
 use headwater_log::{
     DiskGuard, FileCache, GuardLimits, Journal, JournalLimits, Log, LogEnv, MarkStore, OsDisk,
-    PartitionKey, TopicFate, Trash,
+    PartitionKey, TopicDisposition, Trash,
 };
 use headwater_proto::framing::call;
 use headwater_proto::internal::v1;
@@ -219,7 +219,7 @@ impl Node {
             background_sync_ms: 10_000,
             tier: None,
             registry: registry.clone(),
-            trash: Trash::open(log, |_| TopicFate::Keep).unwrap().0,
+            trash: Trash::open(log, |_| TopicDisposition::Keep).unwrap().0,
             findings: Findings::default(),
             metrics,
             image: Arc::default(),

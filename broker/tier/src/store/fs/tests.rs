@@ -64,9 +64,9 @@ fn check_every_stop(key: &str, bytes: &Bytes, act: impl Fn(&FsStore) -> Result<(
     let old = Bytes::from_static(b"older");
     let store = open(&disk);
     now(store.put_if_absent("c/t/0/older", old.clone())).unwrap();
-    disk.keep_images();
+    disk.record_snapshots();
     act(&store).unwrap();
-    let images = disk.take_images();
+    let images = disk.take_snapshots();
     assert!(8 < images.len(), "each step has its image");
     let survivals = [Survival::Nothing, Survival::Everything]
         .into_iter()
@@ -142,9 +142,9 @@ fn a_stop_at_any_step_of_a_delete_leaves_all_of_the_object_or_nothing() {
     let bytes = Bytes::from(vec![4; 5_000]);
     now(store.put_if_absent("c/t/0/k", bytes.clone())).unwrap();
     now(store.put_if_absent("c/t/other", bytes.clone())).unwrap();
-    disk.keep_images();
+    disk.record_snapshots();
     now(store.delete("c/t/0/k")).unwrap();
-    let images = disk.take_images();
+    let images = disk.take_snapshots();
     for seed in 0..24 {
         for image in &images {
             let store = open_as(&image.crash(Survival::Seeded(seed)), 2);
@@ -170,7 +170,7 @@ fn a_step_that_fails_is_told_and_leaves_no_temporary() {
         let fault = disk.inject(Fault::once(op));
         let error = now(store.put_if_absent("a/b", bytes.clone())).unwrap_err();
         assert_eq!(error.kind, StoreErrorKind::Unavailable, "{op:?}: {error}");
-        assert_eq!(disk.struck(fault), 1);
+        assert_eq!(disk.trigger_count(fault), 1);
         let left = files(&disk);
         assert!(left.iter().all(|file| file == "a/b"), "{op:?}: {left:?}");
         let mut writer = now(store.create("a/c")).unwrap();
@@ -240,7 +240,7 @@ fn a_directory_that_cannot_be_written_to_opens_with_what_is_there_and_takes_more
             assert_eq!(whole(&store, "a").unwrap(), "kept");
             let put = |key| now(store.put_if_absent(key, Bytes::from_static(b"more")));
             assert_eq!(put("b").unwrap_err().kind, kind, "{op:?}");
-            assert_eq!(disk.struck(fault), 2);
+            assert_eq!(disk.trigger_count(fault), 2);
             put("b").unwrap();
             assert_eq!(files(&disk), ["a", "b"]);
         }

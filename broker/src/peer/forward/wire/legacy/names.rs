@@ -14,7 +14,7 @@ use headwater_core::names::TopicName;
 use headwater_core::replica::{
     self, Acks, DuplicateIf, Order, OrderStream, Outcome, PipelinePosition,
 };
-use headwater_log::{Appended, PartitionKey};
+use headwater_log::{AppendedBatch, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -46,7 +46,7 @@ tagged!(DuplicateIf {
 });
 
 tagged!(Outcome {
-    "Appended" => Appended { "appended" => appended: Appended, "duplicate" => duplicate: bool },
+    "Appended" => Appended { "appended" => appended: AppendedBatch, "duplicate" => duplicate: bool },
     "StartMoved" => StartMoved(value: Offset),
 });
 
@@ -89,7 +89,7 @@ fn is_unknown(position: &PipelineJson) -> bool {
     matches!(position, PipelineJson::Unknown)
 }
 
-object!(Appended {
+object!(AppendedBatch {
     "base_offset" => base_offset: Offset,
     "last_offset" => last_offset: Offset,
     "append_time_ms" => append_time_ms: i64,

@@ -37,11 +37,11 @@ oneof!(Result<Outcome, Refusal> => AppendResult in append_result {
 });
 
 oneof!(Outcome => AppendSuccess in append_success {
-    Appended { appended: batch, duplicate: duplicate } => Appended(Appended { batch, duplicate }),
+    Appended { appended: batch, duplicate } => Appended(Appended { batch, duplicate }),
     StartMoved(offset) => LogStartOffset(offset),
 });
 
-message!(headwater_log::Appended => AppendedBatch {
+message!(headwater_log::AppendedBatch => AppendedBatch {
     base_offset => base_offset,
     last_offset => last_offset,
     append_time_ms => append_time_ms,
@@ -52,22 +52,22 @@ oneof!(Refusal => AppendError in append_error {
     TooLarge { got: bytes, max: bytes_max } => TooLarge(TooLarge { bytes, bytes_max }),
     ControlBatch => ControlBatch(Empty {}),
     Transactional => Transactional(Empty {}),
-    TimestampAhead { timestamp_ms: timestamp_ms, ahead_ms_max: difference_ms_max }
+    TimestampAhead { timestamp_ms, ahead_ms_max: difference_ms_max }
         => TimestampTooNew(InvalidTimestamp { timestamp_ms, difference_ms_max }),
-    TimestampBehind { timestamp_ms: timestamp_ms, behind_ms_max: difference_ms_max }
+    TimestampBehind { timestamp_ms, behind_ms_max: difference_ms_max }
         => TimestampTooOld(InvalidTimestamp { timestamp_ms, difference_ms_max }),
-    OffsetMismatch { expected: expected, actual: actual } => OffsetMismatch(OffsetMismatch { expected, actual }),
+    OffsetMismatch { expected, actual } => OffsetMismatch(OffsetMismatch { expected, actual }),
     OrderBroken => OrderBroken(Empty {}),
-    Fenced { current_epoch: current_epoch } => ProducerFenced(ProducerFenced { current_epoch }),
-    OutOfOrder { expected: expected, got: actual } => OutOfOrderSequence(OutOfOrderSequence { expected, actual }),
-    SequenceReused { base_sequence: base_sequence } => SequenceReused(SequenceReused { base_sequence }),
+    Fenced { current_epoch } => ProducerFenced(ProducerFenced { current_epoch }),
+    OutOfOrder { expected, got: actual } => OutOfOrderSequence(OutOfOrderSequence { expected, actual }),
+    SequenceReused { base_sequence } => SequenceReused(SequenceReused { base_sequence }),
     UnknownProducer => UnknownProducer(Empty {}),
-    TooManyProducers { max: max } => TooManyProducers(LimitExceeded { max }),
-    TooManyUnacked { max: max } => TooManyUnacknowledged(LimitExceeded { max }),
-    NotEnoughReplicas { in_sync: in_sync, min: min_in_sync }
+    TooManyProducers { max } => TooManyProducers(LimitExceeded { max }),
+    TooManyUnacked { max } => TooManyUnacknowledged(LimitExceeded { max }),
+    NotEnoughReplicas { in_sync, min: min_in_sync }
         => NotEnoughReplicas(NotEnoughReplicas { in_sync, min_in_sync }),
     StorageFull => StorageFull(Empty {}),
-    AboveHighWatermark { asked: offset, high_watermark: high_watermark }
+    AboveHighWatermark { asked: offset, high_watermark }
         => AboveHighWatermark(AboveHighWatermark { offset, high_watermark }),
     StorageFailed => StorageFailed(Empty {}),
     OutcomeUnknown => OutcomeUnknown(Empty {}),

@@ -11,7 +11,7 @@ use headwater_core::names::TopicName;
 use headwater_core::replica::{
     self, Acks, DuplicateIf, Order, OrderStream, Outcome, PipelinePosition,
 };
-use headwater_log::{Appended, PartitionKey};
+use headwater_log::{AppendedBatch, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
@@ -42,7 +42,7 @@ pub(super) fn append_options() -> Vec<Terms> {
 
 pub(super) fn append_results() -> Vec<Result<Outcome, replica::Refusal>> {
     use replica::Refusal;
-    let appended = Appended {
+    let appended = AppendedBatch {
         base_offset: Offset::new(1),
         last_offset: Offset::new(2),
         append_time_ms: 3,

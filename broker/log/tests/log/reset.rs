@@ -1,6 +1,6 @@
 //! Logs of followers that fell behind and are reset to their leader's start.
 
-use crate::common::{Bench, KEY, batch, config, offsets};
+use crate::common::{Fixture, KEY, batch, config, offsets};
 use headwater_log::sim::{SimDisk, Survival};
 use headwater_log::{Log, LogError, MarkState, RecoveryReport};
 use headwater_record::{LeaderEpoch, Offset};
@@ -9,12 +9,12 @@ const LOG_START: Offset = Offset::new(40);
 const LOCAL_START: Offset = Offset::new(900);
 
 /// A log of several segments with an unsynced tail.
-fn left_behind(bench: &Bench) -> Log {
-    let mut log = bench.open(config());
+fn lagging_log(fixture: &Fixture) -> Log {
+    let mut log = fixture.open(config());
     for salt in 0..60 {
-        bench.append(&mut log, &batch(3, salt));
+        fixture.append(&mut log, &batch(3, salt));
         if salt % 25 == 0 {
-            bench.sync(&mut log);
+            fixture.sync(&mut log);
         }
     }
     assert!(log.segment_count() > 1 && log.synced_end() < log.end());
@@ -32,15 +32,15 @@ fn positions(log: &Log) -> [u64; 4] {
 }
 
 /// Asserts that the log continues from its reset point, also after reopening.
-fn goes_on(bench: &Bench, mut log: Log) {
+fn assert_continues(fixture: &Fixture, mut log: Log) {
     assert_eq!(positions(&log), [40, 900, 900, 900]);
     assert_eq!((log.last_epoch(), log.segment_count()), (None, 1));
-    bench.begin(&mut log, 3);
-    bench.append(&mut log, &batch(2, 1));
-    bench.sync(&mut log);
+    fixture.start_epoch(&mut log, 3);
+    fixture.append(&mut log, &batch(2, 1));
+    fixture.sync(&mut log);
     log.close().unwrap();
     for clean in [true, false] {
-        let (log, report) = bench.reopen(config(), clean);
+        let (log, report) = fixture.reopen(config(), clean);
         assert_eq!(report.damaged, []);
         assert_eq!(positions(&log), [40, 900, 902, 902]);
         assert_eq!(log.last_epoch(), Some(LeaderEpoch(3)));
@@ -50,43 +50,43 @@ fn goes_on(bench: &Bench, mut log: Log) {
 }
 
 #[test]
-fn a_log_that_begins_anew_has_nothing_of_what_it_had() {
-    let bench = Bench::new();
-    let mut log = left_behind(&bench);
+fn reset_log_keeps_none_of_its_records() {
+    let fixture = Fixture::new();
+    let mut log = lagging_log(&fixture);
     let job = log.sync_job().unwrap();
-    log.begin_anew(LOG_START, LOCAL_START, &[]).unwrap();
+    log.reset_to(LOG_START, LOCAL_START, &[]).unwrap();
     // This sync job was taken before the reset.
     job.run().unwrap();
     log.synced(job.end);
     let synced_end = LOCAL_START;
-    assert_eq!(bench.env.marks.get(KEY), MarkState::Valid { synced_end });
-    goes_on(&bench, log);
+    assert_eq!(fixture.env.marks.get(KEY), MarkState::Valid { synced_end });
+    assert_continues(&fixture, log);
 }
 
 #[test]
 fn a_log_that_drops_all_records_resumes_at_its_end() {
-    let bench = Bench::new();
-    let mut log = left_behind(&bench);
+    let fixture = Fixture::new();
+    let mut log = lagging_log(&fixture);
     // The second time, its only segment is empty.
     for _ in 0..2 {
         log.drop_all(LOG_START, &[]).unwrap();
         assert_eq!(positions(&log), [40, 180, 180, 180]);
         assert_eq!((log.last_epoch(), log.segment_count()), (None, 1));
     }
-    bench.begin(&mut log, 3);
-    bench.append(&mut log, &batch(2, 1));
+    fixture.start_epoch(&mut log, 3);
+    fixture.append(&mut log, &batch(2, 1));
     log.close().unwrap();
-    let (log, _) = bench.reopen(config(), false);
+    let (log, _) = fixture.reopen(config(), false);
     assert_eq!(offsets(&log.view()), [180, 181]);
 }
 
 #[test]
-fn a_log_begins_anew_behind_its_end_only() {
-    let bench = Bench::new();
-    let mut log = left_behind(&bench);
+fn log_resets_only_beyond_its_end() {
+    let fixture = Fixture::new();
+    let mut log = lagging_log(&fixture);
     let end = log.end();
     for (log_start, local_start) in [(LOG_START, end), (Offset::new(901), LOCAL_START)] {
-        let error = log.begin_anew(log_start, local_start, &[]).unwrap_err();
+        let error = log.reset_to(log_start, local_start, &[]).unwrap_err();
         assert!(matches!(error, LogError::OutOfRange { .. }), "{error}");
     }
     assert_eq!(offsets(&log.view()).len() as u64, end.get());
@@ -94,12 +94,12 @@ fn a_log_begins_anew_behind_its_end_only() {
 
 #[test]
 fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
-    let bench = Bench::new();
-    let mut log = left_behind(&bench);
+    let fixture = Fixture::new();
+    let mut log = lagging_log(&fixture);
     let (epoch, synced_end) = (log.last_epoch(), log.synced_end());
-    bench.disk.keep_images();
-    log.begin_anew(LOG_START, LOCAL_START, &[]).unwrap();
-    let images = bench.disk.take_images();
+    fixture.disk.record_snapshots();
+    log.reset_to(LOG_START, LOCAL_START, &[]).unwrap();
+    let images = fixture.disk.take_snapshots();
     let (mut old, mut new) = (0, 0);
     for (at, image) in images.iter().enumerate() {
         for seed in 0..10 {
@@ -122,12 +122,12 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
                 old += 1;
             }
             // The follower fetches again and is told to reset again.
-            let bench = Bench::on(crashed);
+            let fixture = Fixture::on(crashed);
             if !is_new {
                 drop(log);
-                log = bench.reopen(config(), false).0;
-                log.begin_anew(LOG_START, LOCAL_START, &[]).unwrap();
-                goes_on(&bench, log);
+                log = fixture.reopen(config(), false).0;
+                log.reset_to(LOG_START, LOCAL_START, &[]).unwrap();
+                assert_continues(&fixture, log);
             }
         }
     }
@@ -135,5 +135,5 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
 }
 
 fn reopened(disk: &SimDisk) -> (Log, RecoveryReport) {
-    Bench::on(disk.snapshot()).reopen(config(), false)
+    Fixture::on(disk.snapshot()).reopen(config(), false)
 }

@@ -5,12 +5,12 @@ use crate::close::ClosedState;
 use crate::config::{LogConfig, Now, PartitionKey};
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
-use crate::files::{self, APPEND_TIMES, EPOCHS, Names, PRODUCERS, START, STATE};
+use crate::files::{self, APPEND_TIMES, EPOCHS, PRODUCERS, PartitionFiles, START, STATE};
 use crate::log::Log;
 use crate::producers::Producers;
 use crate::segment::Segment;
 use crate::shared::Shared;
-use crate::start::Starts;
+use crate::start::StartOffsets;
 use crate::{LogError, MarkState};
 use headwater_record::Offset;
 use std::collections::VecDeque;
@@ -18,85 +18,88 @@ use std::ops::Range;
 use std::sync::Arc;
 
 /// The inputs for opening a log.
-pub(super) struct Opening {
+pub(super) struct LogOpener {
     pub(super) env: Arc<LogEnv>,
     pub(super) key: PartitionKey,
     pub(super) config: LogConfig,
     pub(super) now: Now,
-    pub(super) names: Names,
+    pub(super) files: PartitionFiles,
     pub(super) mark: MarkState,
 }
 
 /// The parts of a log that depend on whether it was recovered or closed cleanly.
-pub(super) struct Opened {
+pub(super) struct LogParts {
     pub(super) segments: Vec<Arc<Segment>>,
-    pub(super) starts: Starts,
+    pub(super) starts: StartOffsets,
     /// The contents of the `start` file.
-    pub(super) durable: Starts,
+    pub(super) durable_starts: StartOffsets,
     pub(super) end: Offset,
     pub(super) damaged: Vec<Range<Offset>>,
     pub(super) epochs: Epochs,
     pub(super) producers: Producers,
     pub(super) append_times: AppendTimes,
     pub(super) unsynced_entry: Option<Offset>,
-    pub(super) unchanged: bool,
+    pub(super) state_file_is_current: bool,
 }
 
 /// The result of reading the `start` file.
-pub(super) enum Start {
+pub(super) enum StartFile {
     Absent,
-    At(Starts),
+    Valid(StartOffsets),
     Damaged,
 }
 
-impl Opening {
+impl LogOpener {
     /// Opens the log from its `state` file, if that matches the directory. Reads no segment.
-    pub(super) fn closed(&self) -> Result<Option<Log>, LogError> {
+    pub(super) fn open_clean(&self) -> Result<Option<Log>, LogError> {
         let Some(state) = self.closed_state()? else {
             return Ok(None);
         };
         let Some(&(active_base, _, active_bytes)) = state.segments.last() else {
             return Ok(None);
         };
-        let path = files::at_offset(self.key, active_base, files::LOG);
+        let path = files::offset_path(self.key, active_base, files::LOG);
         let file = self.env.disk.open(&path, false);
         let len = file.and_then(|file| file.len());
         if len.map_err(LogError::io("stat", &path))? != active_bytes {
             return Ok(None);
         }
-        let Some(epochs) = self.epochs()? else {
+        let Some(epochs) = self.read_epochs()? else {
             return Ok(None);
         };
         let producers = match state.has_producers {
-            true => self.producers(state.end)?,
+            true => self.read_producers(state.end)?,
             false => Some(Producers::default()),
         };
         let Some(producers) = producers else {
             return Ok(None);
         };
         // A delete-records request may have moved the start since.
-        let (starts, durable) = match self.start()? {
-            Start::At(file) => (Starts::new(file.log.max(state.log_start), file.local), file),
-            Start::Absent => {
-                let starts = Starts::new(state.log_start, state.log_start);
-                (starts, Starts::default())
+        let (starts, durable) = match self.read_start()? {
+            StartFile::Valid(file) => (
+                StartOffsets::new(file.log.max(state.log_start), file.local),
+                file,
+            ),
+            StartFile::Absent => {
+                let starts = StartOffsets::new(state.log_start, state.log_start);
+                (starts, StartOffsets::default())
             }
             // Fall back to the first segment in the directory as the local start.
-            Start::Damaged => {
-                let first = self.names.segments.first().copied();
-                let starts = Starts::new(state.log_start, first.unwrap_or_default());
-                (starts, Starts::default())
+            StartFile::Damaged => {
+                let first = self.files.segments.first().copied();
+                let starts = StartOffsets::new(state.log_start, first.unwrap_or_default());
+                (starts, StartOffsets::default())
             }
         };
-        let mut append_times = self.append_times()?;
+        let mut append_times = self.read_append_times()?;
         append_times.assume_latest(state.latest_append_ms);
         let segments = state.segments.iter().map(|&(base, end, size_bytes)| {
             Arc::new(Segment::new(self.key, base, end, size_bytes, None))
         });
-        let opened = Opened {
+        let parts = LogParts {
             segments: segments.collect(),
             starts,
-            durable,
+            durable_starts: durable,
             end: state.end,
             damaged: state.damaged,
             epochs,
@@ -104,73 +107,73 @@ impl Opening {
             append_times,
             // An empty log is closed without a sync, so its directory may not be durable.
             unsynced_entry: (state.end == Offset::ZERO).then_some(active_base),
-            unchanged: true,
+            state_file_is_current: true,
         };
-        Ok(Some(self.log(opened)))
+        Ok(Some(self.build_log(parts)))
     }
 
     /// Returns the `state` file, if it matches the sync mark and the segment names.
     fn closed_state(&self) -> Result<Option<ClosedState>, LogError> {
-        if !self.names.state {
+        if !self.files.state {
             return Ok(None);
         }
-        let path = files::named(self.key, STATE);
+        let path = files::named_path(self.key, STATE);
         let bytes = files::read_small(&*self.env.disk, &path)?;
         let state = bytes.and_then(|bytes| ClosedState::decode(&bytes));
-        let marked = match self.mark {
+        let marked_end = match self.mark {
             MarkState::Valid { synced_end } => Some(synced_end),
             MarkState::Absent => Some(Offset::ZERO),
             MarkState::Lost => None,
         };
         Ok(state.filter(|state| {
             let bases = state.segments.iter().map(|&(base, ..)| base);
-            marked == Some(state.end) && bases.eq(self.names.segments.iter().copied())
+            marked_end == Some(state.end) && bases.eq(self.files.segments.iter().copied())
         }))
     }
 
     /// Reads the epochs file. Returns `None` if it is damaged, or absent although the log has a
     /// sync mark.
-    pub(super) fn epochs(&self) -> Result<Option<Epochs>, LogError> {
-        if !self.names.epochs {
+    pub(super) fn read_epochs(&self) -> Result<Option<Epochs>, LogError> {
+        if !self.files.epochs {
             return Ok((self.mark == MarkState::Absent).then(Epochs::default));
         }
-        let path = files::named(self.key, EPOCHS);
+        let path = files::named_path(self.key, EPOCHS);
         let bytes = files::read_small(&*self.env.disk, &path)?;
         Ok(bytes.and_then(|bytes| Epochs::decode(&bytes)))
     }
 
-    pub(super) fn producers(&self, at: Offset) -> Result<Option<Producers>, LogError> {
-        let path = files::at_offset(self.key, at, PRODUCERS);
+    pub(super) fn read_producers(&self, at: Offset) -> Result<Option<Producers>, LogError> {
+        let path = files::offset_path(self.key, at, PRODUCERS);
         let bytes = files::read_small(&*self.env.disk, &path)?;
         Ok(bytes.and_then(|bytes| Producers::decode(&bytes)))
     }
 
-    pub(super) fn append_times(&self) -> Result<AppendTimes, LogError> {
-        if !self.names.append_times {
+    pub(super) fn read_append_times(&self) -> Result<AppendTimes, LogError> {
+        if !self.files.append_times {
             return Ok(AppendTimes::default());
         }
-        let path = files::named(self.key, APPEND_TIMES);
+        let path = files::named_path(self.key, APPEND_TIMES);
         let bytes = files::read_small(&*self.env.disk, &path)?;
         Ok(AppendTimes::decode(&bytes.unwrap_or_default()))
     }
 
-    pub(super) fn start(&self) -> Result<Start, LogError> {
-        if !self.names.start {
-            return Ok(Start::Absent);
+    pub(super) fn read_start(&self) -> Result<StartFile, LogError> {
+        if !self.files.start {
+            return Ok(StartFile::Absent);
         }
-        let bytes = files::read_small(&*self.env.disk, &files::named(self.key, START))?;
-        let starts = bytes.and_then(|bytes| Starts::decode(&bytes));
-        Ok(starts.map_or(Start::Damaged, Start::At))
+        let bytes = files::read_small(&*self.env.disk, &files::named_path(self.key, START))?;
+        let starts = bytes.and_then(|bytes| StartOffsets::decode(&bytes));
+        Ok(starts.map_or(StartFile::Damaged, StartFile::Valid))
     }
 
-    pub(super) fn log(&self, opened: Opened) -> Log {
-        let Opened {
+    pub(super) fn build_log(&self, parts: LogParts) -> Log {
+        let LogParts {
             segments,
             starts,
             end,
             append_times,
             ..
-        } = opened;
+        } = parts;
         let active = segments.last().expect("a log has a segment");
         let active_since_ms = (active.size_bytes() > 0).then(|| {
             let since_ms = append_times.earliest_at(active.base_offset());
@@ -179,7 +182,7 @@ impl Opening {
             self.now.monotonic_ms.saturating_sub(age_ms)
         });
         let synced_at = (active.base_offset(), active.size_bytes());
-        let shared = Shared::new(opened.durable, opened.damaged);
+        let shared = Shared::new(parts.durable_starts, parts.damaged);
         shared.clip_damage(starts.local, end);
         Log {
             env: Arc::clone(&self.env),
@@ -192,16 +195,16 @@ impl Opening {
             synced_end: end,
             synced_at,
             end,
-            epochs: Arc::new(opened.epochs),
+            epochs: Arc::new(parts.epochs),
             epochs_version: 0,
-            begun: None,
-            producers: opened.producers,
+            writable_epoch: None,
+            producers: parts.producers,
             append_times,
             unsynced: Vec::new(),
-            unsynced_entry: opened.unsynced_entry,
+            unsynced_entry: parts.unsynced_entry,
             sync_jobs: VecDeque::new(),
             active_since_ms,
-            unchanged: opened.unchanged,
+            state_file_is_current: parts.state_file_is_current,
             failed: false,
         }
     }

@@ -1,13 +1,13 @@
 //! Timestamp lookups in segments whose index files an older release wrote for batches with an unset
 //! maximum timestamp.
 
-use crate::common::{Bench, batch, config};
+use crate::common::{Fixture, batch, config};
 use headwater_log::{Log, frame, unframe};
 use headwater_record::{Batch, Offset};
 
 /// Builds a batch with an unset maximum timestamp, whose three records have consecutive timestamps
 /// from `10 * salt`.
-fn unset(salt: i64) -> Batch {
+fn batch_without_max_timestamp(salt: i64) -> Batch {
     let mut bytes = batch(3, salt).bytes().to_vec();
     bytes[35..43].fill(0xff);
     let crc = crc32c::crc32c(&bytes[21..]);
@@ -16,29 +16,29 @@ fn unset(salt: i64) -> Batch {
 }
 
 /// Rewrites the index files with the timestamps of the batch headers, all -1, and the old magic.
-fn downgrade(bench: &Bench) {
-    const HEAD_BYTES: usize = 52;
-    for (path, bytes) in bench.disk.files() {
+fn downgrade(fixture: &Fixture) {
+    const HEADER_BYTES: usize = 52;
+    for (path, bytes) in fixture.disk.files() {
         let (magic, old_magic) = match path.extension().and_then(|it| it.to_str()) {
             Some("index") => (*b"HWIX", *b"HWIX"),
             Some("timeindex") => (*b"HWT2", *b"HWTX"),
             _ => continue,
         };
-        let mut head = unframe(magic, &bytes[..HEAD_BYTES]).unwrap().to_vec();
-        head[24..32].fill(0xff);
-        let mut entries = bytes[HEAD_BYTES..].to_vec();
+        let mut header = unframe(magic, &bytes[..HEADER_BYTES]).unwrap().to_vec();
+        header[24..32].fill(0xff);
+        let mut entries = bytes[HEADER_BYTES..].to_vec();
         for entry in entries.chunks_mut(16).filter(|_| magic != old_magic) {
             entry[4..12].fill(0xff);
             let crc = crc32c::crc32c(&entry[..12]);
             entry[12..].copy_from_slice(&crc.to_le_bytes());
         }
-        bench
+        fixture
             .disk
-            .put(&path, &[frame(old_magic, &head), entries].concat());
+            .put(&path, &[frame(old_magic, &header), entries].concat());
     }
 }
 
-fn assert_times(log: &Log) {
+fn assert_timestamp_lookups(log: &Log) {
     let find = |time_ms| log.view().find_time(time_ms, log.end(), 1 << 20).unwrap();
     let time_of = |offset: u64| (offset / 3 * 10 + offset % 3) as i64;
     let end = log.end().get();
@@ -54,23 +54,23 @@ fn old_index_files_hide_no_record() {
     // Three cases: no append, appends with the old index in memory, and enough appends to rewrite
     // that index.
     for appended in [0, 2, 60] {
-        let bench = Bench::new();
-        let mut log = bench.open(config());
+        let fixture = Fixture::new();
+        let mut log = fixture.open(config());
         for salt in 0..100 {
-            bench.append(&mut log, &unset(salt));
+            fixture.append(&mut log, &batch_without_max_timestamp(salt));
         }
         assert!(log.segment_count() > 2);
-        assert_times(&log);
-        bench.sync(&mut log);
+        assert_timestamp_lookups(&log);
+        fixture.sync(&mut log);
         log.close().unwrap();
-        downgrade(&bench);
-        let (mut log, _) = bench.reopen(config(), true);
-        bench.begin(&mut log, 5);
+        downgrade(&fixture);
+        let (mut log, _) = fixture.reopen(config(), true);
+        fixture.start_epoch(&mut log, 5);
         for salt in 100..100 + appended {
-            bench.append(&mut log, &batch(3, salt));
+            fixture.append(&mut log, &batch(3, salt));
         }
-        assert_times(&log);
-        bench.sync(&mut log);
-        assert_times(&bench.reopen(config(), false).0);
+        assert_timestamp_lookups(&log);
+        fixture.sync(&mut log);
+        assert_timestamp_lookups(&fixture.reopen(config(), false).0);
     }
 }

@@ -16,7 +16,7 @@ impl Log {
     ///
     /// `producers` is the producer state at `local_start`, see [`crate::LogView::copy_producers`].
     /// If it fails verification, the state is empty.
-    pub fn begin_anew(
+    pub fn reset_to(
         &mut self,
         log_start: Offset,
         local_start: Offset,
@@ -25,7 +25,7 @@ impl Log {
         self.restart_at(log_start, local_start, producers, self.end.plus(1))
     }
 
-    /// Like [`Log::begin_anew`], but restarts at the current end offset.
+    /// Like [`Log::reset_to`], but restarts at the current end offset.
     pub fn drop_all(&mut self, log_start: Offset, producers: &[u8]) -> Result<(), LogError> {
         self.restart_at(log_start, self.end, producers, self.end)
     }
@@ -40,19 +40,19 @@ impl Log {
         self.check_usable()?;
         if local_start < local_start_min || log_start > local_start {
             return Err(LogError::OutOfRange {
-                asked: local_start,
+                requested: local_start,
                 start: self.log_start,
                 end: self.end,
             });
         }
-        self.forget_state();
+        self.invalidate_state_file();
         self.failed = true;
         // Invalidate the sync jobs in flight: they cover data that is being dropped.
         self.shared.generation.fetch_add(1, Ordering::AcqRel);
-        for taken in &mut self.sync_jobs {
-            taken.is_cut = true;
+        for job in &mut self.sync_jobs {
+            job.is_stale = true;
         }
-        self.forget_epochs()?;
+        self.clear_epochs()?;
         self.log_start = self.log_start.max(log_start);
         self.local_start = local_start;
         self.end = local_start;
@@ -60,14 +60,14 @@ impl Log {
         self.producers = Producers::decode(producers).unwrap_or_default();
         // The producer state cannot be rebuilt from this log's batches. Until the commit point, the
         // snapshot is after the log end, so recovery would remove it.
-        let snapshot = files::at_offset(self.key, local_start, files::PRODUCERS);
+        let snapshot = files::offset_path(self.key, local_start, files::PRODUCERS);
         files::replace(&*self.env.disk, &snapshot, &self.producers.encode(), true)?;
         // Commit point: offsets below the local start are never reused.
         self.start_job().run()?;
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
         if self.active().base_offset() < local_start {
-            self.begin_segment()?;
+            self.start_segment()?;
         }
         self.reclaim(usize::MAX)?;
         self.unsynced.clear();
@@ -82,9 +82,9 @@ impl Log {
 
     /// Clears the leader epoch history. Until the start has moved, recovery rebuilds it from the
     /// remaining batches.
-    fn forget_epochs(&mut self) -> Result<(), LogError> {
+    fn clear_epochs(&mut self) -> Result<(), LogError> {
         Arc::make_mut(&mut self.epochs).truncate(Offset::ZERO);
-        self.begun = None;
+        self.writable_epoch = None;
         self.epochs_version += 1;
         let bytes = self.epochs.encode();
         let disk = &*self.env.disk;
