@@ -23,7 +23,7 @@ impl Simulation {
             loop {
                 let told = world.ask(0, move |simulation| simulation.members_for(own));
                 if let Some(members) = told.await {
-                    fence.follow(members);
+                    fence.update_members(members);
                 }
                 let taken = fence.take_over(&tier, own).await;
                 world.trace(format_args!("{id} takes over: {taken:?}"));
@@ -38,7 +38,7 @@ impl Simulation {
     /// Returns the cluster membership that a starting process receives.
     fn members_for(&self, own: Owner) -> Option<Members> {
         match self.settings.brokers {
-            1 => Some(Members::alone()),
+            1 => Some(Members::single_broker()),
             _ => {
                 let is_broker = self.metadata.is_registered(own);
                 is_broker.then(|| self.metadata.members(self.world.now_ms()))
@@ -58,7 +58,7 @@ impl Simulation {
             return;
         };
         if is_alone {
-            process.members = Members::alone();
+            process.members = Members::single_broker();
             if !process.is_deposed && !is_deleted {
                 process.head = head;
             }
@@ -81,7 +81,10 @@ impl Simulation {
             process.members.confirmed_ms =
                 planted::instead(Bug::LeaseIgnored, confirmed_ms, now_ms);
         }
-        process.running.fence.follow(process.members.clone());
+        process
+            .running
+            .fence
+            .update_members(process.members.clone());
     }
 
     /// Elects a new process, of the same or another broker, on a copy of the current disk. The old

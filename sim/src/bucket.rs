@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use bytes::Bytes;
-use headwater_tier::{Listed, ObjectMeta, StoreError, StoreErrorKind};
+use headwater_tier::{ListedObject, ObjectMeta, StoreError, StoreErrorKind};
 
 /// Offset of the store's clock from the world's.
 const CLOCK_AHEAD_MS: u64 = 1_600_000_000_000;
@@ -112,7 +112,7 @@ impl Bucket {
         limit: usize,
         now_ms: u64,
         lag_ms: u64,
-    ) -> Vec<Listed> {
+    ) -> Vec<ListedObject> {
         let then_ms = now_ms.saturating_sub(lag_ms);
         let present = self.objects.iter();
         let present = present.filter(|(_, object)| object.written_ms <= then_ms || lag_ms == 0);
@@ -125,7 +125,7 @@ impl Bucket {
         all.into_iter()
             .filter(|(key, _)| key.starts_with(prefix) && behind(key))
             .take(limit)
-            .map(|(key, object)| Listed {
+            .map(|(key, object)| ListedObject {
                 key: key.clone(),
                 meta: meta(object),
             })

@@ -66,7 +66,7 @@ impl Simulation {
             &mut draw,
         );
         for action in actions {
-            if matches!(action, Action::Sweep(_)) {
+            if matches!(action, Action::CollectGarbage(_)) {
                 self.perhaps_freeze(id);
             }
             self.act(id, &view.view, action);
@@ -99,7 +99,7 @@ impl Simulation {
                             simulation.result(id, result.as_ref().err().map(ToString::to_string));
                             let (now, jitter) = simulation.now_and_jitter();
                             if let Some(process) = simulation.processes.get_mut(&id) {
-                                process.partition.uploaded(&job, result, now, jitter);
+                                process.partition.on_uploaded(&job, result, now, jitter);
                             }
                         });
                     });
@@ -124,7 +124,9 @@ impl Simulation {
                             return;
                         };
                         let leads = !process.is_deposed;
-                        if let Some(start) = process.partition.retained(result, now, jitter) {
+                        if let Some(start) =
+                            process.partition.on_retention_checked(result, now, jitter)
+                        {
                             if leads {
                                 let allowed = simulation.check.retained(&job, start);
                                 simulation.expect(allowed);
@@ -134,9 +136,11 @@ impl Simulation {
                     });
                 });
             }),
-            Action::Sweep(job) => self.spawn(id, async move {
+            Action::CollectGarbage(job) => self.spawn(id, async move {
                 let clock = world.clone();
-                let result = tier.sweep(&job, &fence, &move || clock.now_ms()).await;
+                let result = tier
+                    .collect_garbage(&job, &fence, &move || clock.now_ms())
+                    .await;
                 world.after(0, move |simulation| {
                     simulation.in_process(id, move |simulation| {
                         simulation
@@ -144,7 +148,7 @@ impl Simulation {
                             .trace(format_args!("{id} swept {result:?}"));
                         let (now, jitter) = simulation.now_and_jitter();
                         if let Some(process) = simulation.processes.get_mut(&id) {
-                            process.partition.swept(&job, result, now, jitter);
+                            process.partition.on_gc_finished(&job, result, now, jitter);
                         }
                     });
                 });
@@ -172,7 +176,10 @@ impl Simulation {
         let Some(process) = self.processes.get_mut(&id) else {
             return;
         };
-        let Some(proposal) = process.partition.written(job, result, now, jitter) else {
+        let Some(proposal) = process
+            .partition
+            .on_manifest_written(job, result, now, jitter)
+        else {
             return;
         };
         let Running { tier, fence, .. } = process.running.clone();
@@ -198,7 +205,7 @@ impl Simulation {
                 process.head = head;
             }
             let refused = answer.as_ref().err().map(String::as_str);
-            process.partition.committed(refused, now, jitter);
+            process.partition.on_commit_result(refused, now, jitter);
         }
     }
 

@@ -210,7 +210,7 @@ impl Simulation {
         let tier = Tier::new(Arc::new(store), cluster, limits);
         let (world, grace_ms) = (self.world.clone(), self.settings.grace_ms);
         let fence = FenceWatch::default();
-        fence.follow(self.metadata.members(u64::MAX));
+        fence.update_members(self.metadata.members(u64::MAX));
         self.spawn(NOBODY, async move {
             delete_all(&tier, &fence, topic, &world, grace_ms).await;
             world
@@ -254,7 +254,7 @@ async fn delete_all(
         world.sleep(1_000).await;
         // A process that was being replaced may have registered since.
         let members = world.ask(0, |simulation| simulation.metadata.members(u64::MAX));
-        fence.follow(members.await);
+        fence.update_members(members.await);
     }
     let clock = world.clone();
     let now_ms = move || clock.now_ms();

@@ -148,7 +148,7 @@ impl Simulation {
         let recovered = self.check.recovered(&log);
         self.expect(recovered);
         let policy = self.settings.policy(self.metadata.cluster());
-        let spread_ms = self.world.draw(|rng| rng.below(policy.sweep_interval_ms));
+        let spread_ms = self.world.draw(|rng| rng.below(policy.gc_interval_ms));
         let process = Process {
             epoch,
             running,

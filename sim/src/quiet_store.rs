@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use bytes::{Bytes, BytesMut};
-use headwater_tier::{Listed, ObjectMeta, ObjectWriter, Store, StoreError};
+use headwater_tier::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError};
 
 use crate::bucket::Bucket;
 
@@ -102,7 +102,7 @@ impl Store for QuietStore {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<Listed>, StoreError> {
+    ) -> Result<Vec<ListedObject>, StoreError> {
         let state = self.lock();
         Ok(state.bucket.list(prefix, after, limit, state.now_ms, 0))
     }

@@ -105,7 +105,7 @@ impl Settings {
             wall_clock_suspect: self.clock_suspect,
             retain_interval_ms: self.retain_interval_ms,
             grace_ms: self.grace_ms,
-            sweep_interval_ms: self.sweep_interval_ms,
+            gc_interval_ms: self.sweep_interval_ms,
             clusters: vec![cluster],
         }
     }

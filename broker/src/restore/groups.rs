@@ -33,9 +33,7 @@ impl Groups {
         let mut groups = Groups::default();
         for newest in found.context("reading committed offsets")? {
             let object = |(object, why)| UnreadObject { object, why };
-            groups
-                .unread
-                .extend(newest.passed_over.into_iter().map(object));
+            groups.unread.extend(newest.skipped.into_iter().map(object));
             if let Some(snapshot) = newest.found {
                 let offsets = GroupOffsets::decode(&snapshot.image);
                 groups

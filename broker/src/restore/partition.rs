@@ -82,8 +82,10 @@ pub(super) async fn survey(
     depth: Option<Depth>,
     counters: &Counters,
 ) -> Result<Survey, TierError> {
-    let Newest { found, passed_over } =
-        bucket::newest_manifest(old.store(), old.cluster(), key).await?;
+    let Newest {
+        found,
+        skipped: passed_over,
+    } = bucket::newest_manifest(old.store(), old.cluster(), key).await?;
     let mut problems = Problems::default();
     for (object, why) in passed_over {
         problems.manifest(
@@ -185,7 +187,7 @@ async fn entries(
                     range,
                     kind,
                     detail,
-                } = Problem::of(&error, page.start..page.end);
+                } = Problem::from_error(&error, page.start..page.end);
                 problems.manifest(object, kind, &detail, range);
             }
         }

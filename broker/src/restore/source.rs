@@ -155,13 +155,16 @@ impl Source {
             let object = |(object, why)| UnreadObject { object, why };
             unread.extend(passed_over.into_iter().map(object));
         };
-        let Newest { found, passed_over } = bucket::newest_snapshot(store, cluster)
+        let Newest {
+            found,
+            skipped: passed_over,
+        } = bucket::newest_snapshot(store, cluster)
             .await
             .with_context(reading)?;
         note(passed_over);
         let mut alone: Vec<(Uuid, Option<Image>)> = Vec::new();
         for (topic, newest) in bucket::topics(store, cluster).await.with_context(reading)? {
-            note(newest.passed_over);
+            note(newest.skipped);
             let image = newest
                 .found
                 .map(|snapshot| decode(&snapshot, cluster))

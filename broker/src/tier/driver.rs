@@ -176,7 +176,7 @@ impl Driver {
         self.leadership = self.parts.metadata.leadership();
         let image = self.parts.metadata.image();
         let members = members(&image, self.leadership.confirmed_ms);
-        self.parts.tier.fence.follow(members);
+        self.parts.tier.fence.update_members(members);
         image
     }
 
@@ -268,7 +268,7 @@ impl Driver {
             let slot = self.slots.get(&key);
             if slot.is_none_or(|slot| slot.partition.leader_epoch() != epoch) {
                 let policy = self.policy(image, topic);
-                let spread_ms = rand::rng().random_range(0..=policy.sweep_interval_ms / 4);
+                let spread_ms = rand::rng().random_range(0..=policy.gc_interval_ms / 4);
                 let partition = Partition::new(key, epoch, present, now, &policy, spread_ms);
                 self.slots.insert(key, Slot::new(partition, topic.revision));
             }
@@ -304,7 +304,7 @@ impl Driver {
             wall_clock_suspect: self.parts.clock.is_suspect(),
             retain_interval_ms: self.parts.retain_interval_ms,
             grace_ms: settings.gc_grace.as_millis() as u64,
-            sweep_interval_ms: settings.gc_interval.as_millis() as u64,
+            gc_interval_ms: settings.gc_interval.as_millis() as u64,
             clusters,
         }
     }

@@ -109,7 +109,7 @@ impl BrokerTier {
         });
         if let Err(error) = probed {
             let error_text = store::explained(&error);
-            ensure!(!error.is_lasting() || has_data(data_dir), error_text);
+            ensure!(!error.is_permanent() || has_data(data_dir), error_text);
             tracing::warn!(
                 url = tier.url,
                 error = error_text,

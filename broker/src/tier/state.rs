@@ -95,7 +95,7 @@ impl TierState {
     pub fn failed(&self, side: Side, error: &StoreError, wall_ms: i64) {
         let mut inner = self.lock();
         inner.asked_ms[side as usize] = wall_ms;
-        inner.is_doubted |= error.is_lasting();
+        inner.is_doubted |= error.is_permanent();
         if inner.facts.failing_since_ms.is_none() {
             tracing::warn!(
                 %error,
@@ -130,7 +130,7 @@ impl TierState {
     /// Records the result of a capability probe. After a transient failure, the store's usability
     /// is unknown again.
     pub(super) fn tried(&self, result: &Result<(), StoreError>) {
-        let lasting = result.as_ref().err().filter(|error| error.is_lasting());
+        let lasting = result.as_ref().err().filter(|error| error.is_permanent());
         let unusable = lasting.map(explained);
         let mut inner = self.lock();
         if let Some(why) = &unusable

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use headwater_tier::{Listed, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
+use headwater_tier::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 
 use super::state::{Side, TierState};
 use super::store::PART_BYTES;
@@ -76,7 +76,7 @@ impl Store for Watched {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<Listed>, StoreError> {
+    ) -> Result<Vec<ListedObject>, StoreError> {
         let listed = self.store.list(prefix, after, limit).await;
         note(&self.state, Side::Read, listed)
     }
@@ -132,7 +132,7 @@ impl ObjectWriter for WatchedWriter {
 
 #[cfg(test)]
 mod tests {
-    use headwater_tier::store::{FsStore, Inline};
+    use headwater_tier::store::{FsStore, InlineHost};
 
     use super::*;
 
@@ -142,7 +142,7 @@ mod tests {
         let failing = |state: &TierState| state.facts().failing_since_ms.is_some();
         let dir = tempfile::tempdir().unwrap();
         let disk = headwater_log::OsDisk::open_shared(dir.path()).unwrap();
-        let host = Arc::new(Inline::new(|_| Some(0)));
+        let host = Arc::new(InlineHost::new(|_| Some(0)));
         let store = FsStore::open(Arc::new(disk), host, uuid::Uuid::new_v4());
         let store = Watched::new(Arc::new(store), state.clone());
         assert!(store.read("a/b", 0..1).await.is_err());

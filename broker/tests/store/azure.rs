@@ -81,7 +81,7 @@ async fn a_deleted_topic_goes_from_an_account_that_lists_folders_as_blobs() {
     };
     let tier = Tier::new(store.clone(), CLUSTER, limits);
     let fence = FenceWatch::default();
-    fence.follow(Members::alone());
+    fence.update_members(Members::single_broker());
     let own = Owner {
         broker: 1,
         epoch: 1,

@@ -7,10 +7,10 @@ use uuid::Uuid;
 
 use crate::error::TierError;
 use crate::fence::FenceWatch;
-use crate::limits::{FRAME_BYTES_MAX, LIST_PAGE, MANIFEST_NUMBERS_TRIED_MAX};
+use crate::gc::{GcReport, is_old};
+use crate::limits::{FRAME_BYTES_MAX, LIST_PAGE_SIZE, MANIFEST_NUMBERS_TRIED_MAX};
 use crate::manifest::Manifest;
-use crate::store::{Listed, Store, StoreError, StoreErrorKind, list_all};
-use crate::sweep::{SweepReport, is_old};
+use crate::store::{ListedObject, Store, StoreError, StoreErrorKind, list_all};
 use crate::tier::Tier;
 use crate::wire::uuid;
 use crate::{frame, keys, wire};
@@ -30,7 +30,7 @@ const TOPIC_OBJECTS_KEPT: usize = 4;
 
 /// Number of highest-numbered manifests searched for the newest. Each deposed leader leaves at most
 /// one behind.
-const MANIFESTS_LOOKED_AT: usize = 16;
+const MANIFESTS_SEARCHED_MAX: usize = 16;
 
 /// Maximum snapshot size: that of the largest possible image.
 const SNAPSHOT_BYTES_MAX: u64 = 8 * FRAME_BYTES_MAX;
@@ -55,7 +55,7 @@ impl Tier {
         };
         let key = keys::snapshot(cluster, snapshot.revision);
         self.put(&key, frame::encode(SNAPSHOT, &message)).await?;
-        self.keep(&format!("{cluster}/metadata/"), &key, SNAPSHOTS_KEPT)
+        self.prune(&format!("{cluster}/metadata/"), &key, SNAPSHOTS_KEPT)
             .await
     }
 
@@ -70,16 +70,16 @@ impl Tier {
         };
         let key = keys::groups(cluster, partition, snapshot.revision);
         self.put(&key, frame::encode(GROUPS, &message)).await?;
-        self.keep(&keys::groups_prefix(cluster, partition), &key, GROUPS_KEPT)
+        self.prune(&keys::groups_prefix(cluster, partition), &key, GROUPS_KEPT)
             .await
     }
 
     /// Deletes all but the newest `count` objects under a prefix. Never deletes `written`.
-    async fn keep(&self, prefix: &str, written: &str, count: usize) -> Result<(), TierError> {
-        let kept = list_all(self.store(), prefix).await?;
-        let surplus = kept.len().saturating_sub(count);
+    async fn prune(&self, prefix: &str, written: &str, count: usize) -> Result<(), TierError> {
+        let existing = list_all(self.store(), prefix).await?;
+        let surplus = existing.len().saturating_sub(count);
         // `written` can have the lowest key if this process continues an older history.
-        let others = kept.iter().filter(|other| *other != written);
+        let others = existing.iter().filter(|other| *other != written);
         for other in others.take(surplus) {
             self.store().delete(other).await?;
         }
@@ -107,24 +107,24 @@ impl Tier {
         clock: Uuid,
         fence: &FenceWatch,
         now_ms: &(dyn Fn() -> u64 + Send + Sync),
-    ) -> Result<SweepReport, TierError> {
+    ) -> Result<GcReport, TierError> {
         let prefix = keys::topic_objects_prefix(self.cluster(), topic);
-        let listed = self.store().list(&prefix, None, LIST_PAGE).await?;
-        let mut report = SweepReport::default();
+        let listed = self.store().list(&prefix, None, LIST_PAGE_SIZE).await?;
+        let mut report = GcReport::default();
         // A lagging listing lacks the newest objects, so more are kept, never fewer.
         let replaced = listed.len().saturating_sub(TOPIC_OBJECTS_KEPT);
         if replaced == 0 {
             return Ok(report);
         }
-        if listed.len() >= LIST_PAGE {
+        if listed.len() >= LIST_PAGE_SIZE {
             // There may be more objects after this page.
             report.waiting += 1;
         }
         let store_now_ms = self.store_time(clock).await?;
-        for Listed { key, meta } in listed.iter().take(replaced) {
+        for ListedObject { key, meta } in listed.iter().take(replaced) {
             if !is_old(*meta, store_now_ms, grace_ms) {
                 report.waiting += 1;
-            } else if report.held == 0 && self.delete_unheld(key, fence, now_ms).await? {
+            } else if report.held == 0 && self.delete_unless_held(key, fence, now_ms).await? {
                 report.deleted += 1;
                 report.deleted_bytes += meta.size_bytes;
             } else {
@@ -176,7 +176,7 @@ impl Tier {
 pub struct Newest<T> {
     pub found: Option<T>,
     /// Keys of newer objects that were unreadable, with the reason.
-    pub passed_over: Vec<(String, String)>,
+    pub skipped: Vec<(String, String)>,
 }
 
 /// Returns the clusters that have objects in a store.
@@ -201,8 +201,8 @@ pub async fn newest_snapshot(
 /// Returns the newest readable offsets snapshot of each group coordinator.
 pub async fn groups(store: &dyn Store, cluster: Uuid) -> Result<Vec<Newest<Snapshot>>, TierError> {
     let mut groups = Vec::new();
-    for folder in store.folders(&format!("{cluster}/groups/")).await? {
-        let objects = list_all(store, &format!("{cluster}/groups/{folder}/")).await?;
+    for directory in store.folders(&format!("{cluster}/groups/")).await? {
+        let objects = list_all(store, &format!("{cluster}/groups/{directory}/")).await?;
         let newest = newest(store, objects, SNAPSHOT_BYTES_MAX, |bytes| {
             let message: wire::Snapshot = frame::decode(GROUPS, bytes)?;
             snapshot_of(cluster, &message.cluster, message.revision, message.image)
@@ -241,11 +241,11 @@ pub async fn topics(
 
 fn snapshot_of(
     cluster: Uuid,
-    said: &[u8],
+    stored_cluster: &[u8],
     revision: u64,
     image: Bytes,
 ) -> Result<Snapshot, String> {
-    match uuid(said)? == cluster {
+    match uuid(stored_cluster)? == cluster {
         true => Ok(Snapshot { revision, image }),
         false => Err("belongs to another cluster".to_owned()),
     }
@@ -258,7 +258,7 @@ async fn newest<T>(
     bytes_max: u64,
     decode: impl Fn(&[u8]) -> Result<T, String>,
 ) -> Result<Newest<T>, TierError> {
-    let mut passed_over = Vec::new();
+    let mut skipped = Vec::new();
     for object in objects.into_iter().rev() {
         let bytes = match store.read(&object, 0..bytes_max).await {
             // A running cluster may have replaced it since the listing.
@@ -268,14 +268,14 @@ async fn newest<T>(
         match decode(&bytes) {
             Ok(found) => {
                 let found = Some(found);
-                return Ok(Newest { found, passed_over });
+                return Ok(Newest { found, skipped });
             }
-            Err(why) => passed_over.push((object, why)),
+            Err(reason) => skipped.push((object, reason)),
         }
     }
     Ok(Newest {
         found: None,
-        passed_over,
+        skipped,
     })
 }
 
@@ -289,8 +289,8 @@ pub async fn newest_manifest(
     let prefix = format!("{}manifest/", keys::partition_prefix(cluster, key));
     let objects = list_all(store, &prefix).await?;
     let mut found: Option<Manifest> = None;
-    let mut passed_over = Vec::new();
-    for object in objects.iter().rev().take(MANIFESTS_LOOKED_AT) {
+    let mut skipped = Vec::new();
+    for object in objects.iter().rev().take(MANIFESTS_SEARCHED_MAX) {
         let bytes = match store.read(object, 0..FRAME_BYTES_MAX).await {
             Err(error) if error.kind == StoreErrorKind::NotFound => continue,
             read => read?,
@@ -314,9 +314,9 @@ pub async fn newest_manifest(
             }
             // Ignore an unreadable manifest numbered below a readable one: it is unlikely to be the
             // newest.
-            Err(why) if found.is_none() => passed_over.push((object.clone(), why)),
+            Err(reason) if found.is_none() => skipped.push((object.clone(), reason)),
             Err(_) => {}
         }
     }
-    Ok(Newest { found, passed_over })
+    Ok(Newest { found, skipped })
 }

@@ -90,7 +90,7 @@ impl Tier {
             manifest.number = number;
             if self.put_manifest(&manifest).await? {
                 let head = manifest.head();
-                self.remember(manifest);
+                self.cache_manifest(manifest);
                 return Ok(head);
             }
         }

@@ -27,9 +27,9 @@ pub enum TierError {
     #[error("object {object} {detail}")]
     Damaged { object: String, detail: String },
     /// The offset is not in the tier.
-    #[error("offset {asked} is outside the tier's range {start}..{end}")]
+    #[error("offset {requested} is outside the tier's range {start}..{end}")]
     NotInTier {
-        asked: Offset,
+        requested: Offset,
         /// First offset in the tier.
         start: Offset,
         /// Offset after the last one in the tier.
@@ -42,8 +42,8 @@ pub enum TierError {
     #[error("local segment: {0}")]
     Local(#[from] LogError),
     /// A deletion was delayed so long that its safety checks may be stale.
-    #[error("the deletion was delayed for {held_up_ms} ms and was aborted")]
-    HeldUp { held_up_ms: u64 },
+    #[error("the deletion was delayed for {delay_ms} ms and was aborted")]
+    Delayed { delay_ms: u64 },
     /// Another cluster has adopted this cluster's objects.
     #[error("the objects of this cluster were adopted by cluster {by}; the tier is read only")]
     Fenced {

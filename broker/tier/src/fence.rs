@@ -27,12 +27,12 @@ pub struct FenceWatch {
     members: Mutex<Members>,
     /// Monotonic time of the last check that found neither a fence nor a newer owner.
     clear_at_ms: Mutex<Option<u64>>,
-    held: Mutex<Option<LastLook>>,
+    last_hold_check: Mutex<Option<HoldCheck>>,
 }
 
 /// The result of the last check for holds.
 #[derive(Clone, Debug)]
-struct LastLook {
+struct HoldCheck {
     /// Monotonic time at which the check started.
     at_ms: u64,
     /// One of the holders, if any.
@@ -41,7 +41,7 @@ struct LastLook {
 
 impl FenceWatch {
     /// Updates the membership from the metadata. Nothing is deleted before the first call.
-    pub fn follow(&self, members: Members) {
+    pub fn update_members(&self, members: Members) {
         *locked(&self.members) = members;
     }
 
@@ -53,10 +53,10 @@ impl FenceWatch {
     /// # Errors
     /// [`TierError::Superseded`] if a process with a higher epoch, or from a later history, already
     /// owns them.
-    pub async fn take_over(&self, tier: &Tier, own: Owner) -> Result<(), TierError> {
+    pub async fn take_over(&self, tier: &Tier, owner: Owner) -> Result<(), TierError> {
         let members = locked(&self.members).clone();
-        let ownership = tier.take_over(own, &members).await?;
-        self.note(ownership);
+        let ownership = tier.take_over(owner, &members).await?;
+        self.update_ownership(ownership);
         Ok(())
     }
 
@@ -66,10 +66,13 @@ impl FenceWatch {
     }
 
     /// Stores `ownership` unless a concurrent check has already seen a later owner number.
-    fn note(&self, ownership: Ownership) {
-        let mut present = locked(&self.ownership);
-        if present.as_ref().is_none_or(|old| old.seen < ownership.seen) {
-            *present = Some(ownership);
+    fn update_ownership(&self, ownership: Ownership) {
+        let mut current = locked(&self.ownership);
+        if current
+            .as_ref()
+            .is_none_or(|old| old.checked_up_to < ownership.checked_up_to)
+        {
+            *current = Some(ownership);
         }
     }
 
@@ -91,8 +94,8 @@ impl FenceWatch {
             return Err(TierError::Fenced { by });
         }
         let members = locked(&self.members).clone();
-        let looked = tier.look_behind(ownership.clone(), &members).await;
-        self.note(planted::instead(Bug::OwnerIgnored, looked, Ok(ownership))?);
+        let checked = tier.check_newer_owners(ownership.clone(), &members).await;
+        self.update_ownership(planted::instead(Bug::OwnerIgnored, checked, Ok(ownership))?);
         *locked(&self.clear_at_ms) = Some(now_ms);
         Ok(())
     }
@@ -113,26 +116,28 @@ impl FenceWatch {
         tier: &Tier,
         now_ms: &(dyn Fn() -> u64 + Send + Sync),
     ) -> Result<(), TierError> {
-        let begun_ms = now_ms();
-        self.check(tier, begun_ms).await?;
-        let lately = |look: &LastLook| begun_ms.saturating_sub(look.at_ms) < FENCE_AGE_MS_MAX / 2;
-        let look = locked(&self.held).clone().filter(lately);
-        let look = match look {
-            Some(look) => look,
+        let started_ms = now_ms();
+        self.check(tier, started_ms).await?;
+        let is_recent = |last_check: &HoldCheck| {
+            started_ms.saturating_sub(last_check.at_ms) < FENCE_AGE_MS_MAX / 2
+        };
+        let last_check = locked(&self.last_hold_check).clone().filter(is_recent);
+        let last_check = match last_check {
+            Some(last_check) => last_check,
             None => {
                 let at_ms = now_ms();
-                let holds = self.look_for_holds(tier, at_ms).await?;
+                let holds = self.check_holds(tier, at_ms).await?;
                 let by = holds.into_iter().next().map(|hold| hold.holder);
-                LastLook { at_ms, by }
+                HoldCheck { at_ms, by }
             }
         };
-        if let Some(by) = look.by {
+        if let Some(by) = last_check.by {
             return Err(TierError::Held { by });
         }
         let now_ms = now_ms();
-        if self.is_stale(now_ms) || now_ms.saturating_sub(look.at_ms) > FENCE_AGE_MS_MAX {
-            let held_up_ms = now_ms.saturating_sub(begun_ms);
-            return Err(TierError::HeldUp { held_up_ms });
+        if self.is_stale(now_ms) || now_ms.saturating_sub(last_check.at_ms) > FENCE_AGE_MS_MAX {
+            let delay_ms = now_ms.saturating_sub(started_ms);
+            return Err(TierError::Delayed { delay_ms });
         }
         self.check_confirmed(now_ms)
     }
@@ -144,12 +149,12 @@ impl FenceWatch {
     }
 
     /// Lists the holds on this cluster's objects and caches the result.
-    pub async fn look_for_holds(&self, tier: &Tier, now_ms: u64) -> Result<Vec<Hold>, TierError> {
+    pub async fn check_holds(&self, tier: &Tier, now_ms: u64) -> Result<Vec<Hold>, TierError> {
         let holds = tier.holds(tier.cluster()).await?;
-        let mut last = locked(&self.held);
+        let mut last = locked(&self.last_hold_check);
         // A check that started later may have finished first.
         if last.as_ref().is_none_or(|last| last.at_ms <= now_ms) {
-            *last = Some(LastLook {
+            *last = Some(HoldCheck {
                 at_ms: now_ms,
                 by: holds.first().map(|hold| hold.holder.clone()),
             });

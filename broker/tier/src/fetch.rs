@@ -12,9 +12,9 @@ use headwater_log::{Epochs, PartitionKey, ReadSlice};
 use headwater_record::{Batch, BatchHeader, Offset};
 
 use crate::error::TierError;
-use crate::limits::{CHUNK_BYTES, CHUNKS_AT_ONCE};
-use crate::manifest::{Entry, Manifest, Place, locate};
-use crate::object::{Footer, IndexPlace};
+use crate::limits::{CHUNK_BYTES, CHUNK_CONCURRENCY};
+use crate::manifest::{Entry, Location, Manifest, locate};
+use crate::object::{Footer, IndexEntry};
 use crate::store::{StoreError, StoreErrorKind};
 use crate::tier::Tier;
 
@@ -43,7 +43,7 @@ impl Tier {
         if from < limit && from >= manifest.end {
             // Do not return an empty slice: it would look like the end of the log.
             return Err(TierError::NotInTier {
-                asked: from,
+                requested: from,
                 start: manifest.start,
                 end: manifest.end,
             });
@@ -52,9 +52,9 @@ impl Tier {
             let read = async {
                 let entry = self.entry_at(&manifest, at).await?;
                 let object = self.object(&manifest, entry).await;
-                let left = bytes_max.saturating_sub(bytes);
+                let remaining = bytes_max.saturating_sub(bytes);
                 object
-                    .read(at, limit.min(entry.end), left, pieces.is_empty())
+                    .read(at, limit.min(entry.end), remaining, pieces.is_empty())
                     .await
             };
             match read.await {
@@ -85,7 +85,7 @@ impl Tier {
     /// Prefetches up to `bytes` of the object that contains `from`, and the start of the next
     /// object if that reaches the end. Best effort.
     pub async fn read_ahead(&self, key: PartitionKey, number: u64, from: Offset, bytes: u64) {
-        let ahead = async {
+        let prefetch = async {
             let manifest = self.manifest(key, number).await?;
             let entry = self.entry_at(&manifest, from).await?;
             let object = self.object(&manifest, entry).await;
@@ -98,20 +98,20 @@ impl Tier {
             }
             Ok::<(), TierError>(())
         };
-        if let Err(error) = ahead.await {
+        if let Err(error) = prefetch.await {
             tracing::debug!(%error, "read-ahead failed");
         }
     }
 
     async fn entry_at(&self, manifest: &Manifest, offset: Offset) -> Result<Entry, TierError> {
         let not_in_tier = || TierError::NotInTier {
-            asked: offset,
+            requested: offset,
             start: manifest.start,
             end: manifest.end,
         };
         match manifest.locate(offset).ok_or_else(not_in_tier)? {
-            Place::Entry(entry) => Ok(*entry),
-            Place::Page(page) => {
+            Location::Entry(entry) => Ok(*entry),
+            Location::Page(page) => {
                 let entries = self.page(manifest.key, page).await?;
                 locate(&entries, offset).copied().ok_or_else(not_in_tier)
             }
@@ -120,12 +120,12 @@ impl Tier {
 
     /// Opens an object. Its index is derived, so an object with an unusable footer is scanned from
     /// its first batch.
-    async fn object<'a>(&'a self, manifest: &'a Manifest, entry: Entry) -> Object<'a> {
+    async fn object<'a>(&'a self, manifest: &'a Manifest, entry: Entry) -> ObjectReader<'a> {
         let footer = self.footer(manifest.key, &entry).await;
         let footer = footer.inspect_err(|error| {
             tracing::warn!(%error, "cannot use an object's footer; reading the object from its start");
         });
-        Object {
+        ObjectReader {
             tier: self,
             key: manifest.key,
             entry,
@@ -136,7 +136,7 @@ impl Tier {
 }
 
 /// A reader for one segment object.
-struct Object<'a> {
+struct ObjectReader<'a> {
     tier: &'a Tier,
     key: PartitionKey,
     entry: Entry,
@@ -144,22 +144,23 @@ struct Object<'a> {
     footer: Option<Arc<Footer>>,
 }
 
-impl Object<'_> {
-    fn locate(&self, offset: Offset) -> (IndexPlace, Option<u32>) {
+impl ObjectReader<'_> {
+    fn locate(&self, offset: Offset) -> (IndexEntry, Option<u32>) {
         match &self.footer {
             Some(footer) => footer.locate(offset),
-            None => (IndexPlace::FIRST, None),
+            None => (IndexEntry::FIRST, None),
         }
     }
 
     /// Returns the next indexed offset after `offset`, which bounds the loss caused by an
     /// unreadable header.
-    fn next_place(&self, offset: Offset) -> Offset {
-        let places = self.footer.iter().flat_map(|footer| &footer.index);
+    fn next_indexed_offset(&self, offset: Offset) -> Offset {
+        let index_entries = self.footer.iter().flat_map(|footer| &footer.index);
         let base = self.entry.base_offset;
-        let mut offsets = places.map(|place| base.plus(u64::from(place.relative_offset)));
+        let mut offsets =
+            index_entries.map(|index_entry| base.plus(u64::from(index_entry.relative_offset)));
         offsets
-            .find(|place| *place > offset)
+            .find(|index_entry| *index_entry > offset)
             .unwrap_or(self.entry.end)
     }
 
@@ -170,8 +171,8 @@ impl Object<'_> {
         bytes_max: usize,
         at_least_one: bool,
     ) -> Result<ReadSlice, TierError> {
-        let (place, next) = self.locate(from);
-        let read = self.read_at(place, next, from, limit, bytes_max, at_least_one);
+        let (index_entry, next) = self.locate(from);
+        let read = self.read_at(index_entry, next, from, limit, bytes_max, at_least_one);
         match read.await {
             // A chunk may have been corrupted in transit: fetch it again from the store.
             Err(TierError::DataLoss { range, .. }) => {
@@ -180,8 +181,8 @@ impl Object<'_> {
                     object = self.entry.object_key(self.key),
                     "data read from the tier failed verification; retrying"
                 );
-                self.forget(place, bytes_max);
-                self.read_at(place, next, from, limit, bytes_max, at_least_one)
+                self.evict_chunks(index_entry, bytes_max);
+                self.read_at(index_entry, next, from, limit, bytes_max, at_least_one)
                     .await
             }
             read => read,
@@ -190,7 +191,7 @@ impl Object<'_> {
 
     async fn read_at(
         &self,
-        place: IndexPlace,
+        index_entry: IndexEntry,
         next: Option<u32>,
         from: Offset,
         limit: Offset,
@@ -200,15 +201,17 @@ impl Object<'_> {
         let mut offset = self
             .entry
             .base_offset
-            .plus(u64::from(place.relative_offset));
-        let mut position = u64::from(place.position);
+            .plus(u64::from(index_entry.relative_offset));
+        let mut position = u64::from(index_entry.position);
         // Upper bound on the distance from the index entry to the batch that contains `from`.
-        let ahead = match next {
+        let skip_bytes_max = match next {
             _ if offset == from => 0,
             Some(next) => u64::from(next).saturating_sub(position),
             None => CHUNK_BYTES,
         };
-        let mut window = self.bytes(position, ahead as usize + bytes_max).await?;
+        let mut window = self
+            .bytes(position, skip_bytes_max as usize + bytes_max)
+            .await?;
         // Skip to the batch that contains `from`, reading only headers.
         let header = loop {
             if window.len() < BatchHeader::SIZE_BYTES {
@@ -216,7 +219,7 @@ impl Object<'_> {
             }
             let header = self.header(&window, offset).ok_or_else(|| {
                 self.loss(
-                    offset..self.next_place(offset),
+                    offset..self.next_indexed_offset(offset),
                     "has an invalid batch header",
                 )
             })?;
@@ -237,30 +240,30 @@ impl Object<'_> {
             });
         }
         let wanted = header.size_bytes.max(bytes_max);
-        let left = (self.entry.segment_bytes - position) as usize;
-        if window.len() < wanted.min(left) {
+        let remaining = (self.entry.segment_bytes - position) as usize;
+        if window.len() < wanted.min(remaining) {
             window = self.bytes(position, wanted).await?;
         }
-        let begin = offset;
-        let mut taken = 0;
-        while offset < limit && (taken == 0 || taken < bytes_max) {
-            let rest = window.slice(taken..);
+        let first_offset = offset;
+        let mut valid_bytes = 0;
+        while offset < limit && (valid_bytes == 0 || valid_bytes < bytes_max) {
+            let rest = window.slice(valid_bytes..);
             let Some(header) = self.verified(&rest, offset) else {
                 break;
             };
             let size = header.size_bytes;
-            if taken > 0 && taken + size > bytes_max {
+            if valid_bytes > 0 && valid_bytes + size > bytes_max {
                 break;
             }
-            taken += size;
+            valid_bytes += size;
             offset = header.end_offset();
         }
-        if taken == 0 {
-            let range = begin.max(self.entry.start)..header.end_offset().min(self.entry.end);
+        if valid_bytes == 0 {
+            let range = first_offset.max(self.entry.start)..header.end_offset().min(self.entry.end);
             return Err(self.loss(range, "fails verification"));
         }
         Ok(ReadSlice {
-            bytes: window.slice(..taken),
+            bytes: window.slice(..valid_bytes),
             next_offset: offset,
         })
     }
@@ -279,20 +282,20 @@ impl Object<'_> {
             .footer
             .as_ref()
             .map_or(Offset::MAX, |footer| footer.end_offset);
-        let sound = header.base_offset == offset
+        let is_valid = header.base_offset == offset
             && epoch_fits
             && header.size_bytes <= BATCH_BYTES_MAX
             && header.end_offset() <= end_max;
-        sound.then_some(header)
+        is_valid.then_some(header)
     }
 
     /// Returns the header of the batch at the start of `bytes`, if the whole batch passes
     /// verification.
     fn verified(&self, bytes: &Bytes, offset: Offset) -> Option<BatchHeader> {
         let header = self.header(bytes, offset)?;
-        let is_sound = self.batch(bytes, offset).is_some();
-        let is_whole = header.size_bytes <= bytes.len();
-        planted::instead(Bug::ReadSkipsCrc, is_sound, is_whole).then_some(header)
+        let is_valid = self.batch(bytes, offset).is_some();
+        let is_complete = header.size_bytes <= bytes.len();
+        planted::instead(Bug::ReadSkipsCrc, is_valid, is_complete).then_some(header)
     }
 
     fn batch(&self, bytes: &Bytes, offset: Offset) -> Option<Batch> {
@@ -321,14 +324,14 @@ impl Object<'_> {
         }
         let (first, last) = (position / CHUNK_BYTES, (end - 1) / CHUNK_BYTES);
         let part = async |number: u64| {
-            let begin = number * CHUNK_BYTES;
+            let chunk_start = number * CHUNK_BYTES;
             let chunk = self.chunk(number).await?;
-            let from = position.saturating_sub(begin).min(chunk.len() as u64) as usize;
-            let to = (end - begin).min(chunk.len() as u64) as usize;
+            let from = position.saturating_sub(chunk_start).min(chunk.len() as u64) as usize;
+            let to = (end - chunk_start).min(chunk.len() as u64) as usize;
             Ok::<Bytes, TierError>(chunk.slice(from..to.max(from)))
         };
         let parts = stream::iter(first..=last).map(part);
-        parts.buffered(CHUNKS_AT_ONCE).try_collect().await
+        parts.buffered(CHUNK_CONCURRENCY).try_collect().await
     }
 
     async fn chunk(&self, number: u64) -> Result<Bytes, TierError> {
@@ -345,12 +348,12 @@ impl Object<'_> {
     }
 
     /// Evicts the chunks that a read from this index entry may have used.
-    fn forget(&self, place: IndexPlace, bytes_max: usize) {
-        let first = u64::from(place.position) / CHUNK_BYTES;
+    fn evict_chunks(&self, index_entry: IndexEntry, bytes_max: usize) {
+        let first = u64::from(index_entry.position) / CHUNK_BYTES;
         let last = self.entry.segment_bytes / CHUNK_BYTES;
-        let looked_at = bytes_max as u64 / CHUNK_BYTES + BATCH_BYTES_MAX as u64 / CHUNK_BYTES;
-        for number in first..=last.min(first + looked_at) {
-            self.tier.forget_chunk(&self.entry, number as u32);
+        let chunk_count = bytes_max as u64 / CHUNK_BYTES + BATCH_BYTES_MAX as u64 / CHUNK_BYTES;
+        for number in first..=last.min(first + chunk_count) {
+            self.tier.evict_chunk(&self.entry, number as u32);
         }
     }
 

@@ -21,7 +21,7 @@ mod tests {
     use crate::wire;
 
     #[test]
-    fn a_flip_of_any_bit_or_a_cut_at_any_byte_is_noticed() {
+    fn any_bit_flip_or_truncation_is_detected() {
         let fence = wire::Fence {
             cluster: vec![7; 16],
         };

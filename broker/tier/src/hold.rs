@@ -4,8 +4,8 @@
 use uuid::Uuid;
 
 use crate::error::TierError;
-use crate::limits::LIST_PAGE;
-use crate::store::{Listed, StoreErrorKind};
+use crate::limits::LIST_PAGE_SIZE;
+use crate::store::{ListedObject, StoreErrorKind};
 use crate::tier::Tier;
 use crate::{frame, keys, wire};
 
@@ -26,8 +26,8 @@ impl Tier {
     /// known in advance.
     pub async fn holds(&self, cluster: Uuid) -> Result<Vec<Hold>, TierError> {
         let prefix = keys::hold_prefix(cluster);
-        let listed = self.store().list(&prefix, None, LIST_PAGE).await?;
-        let hold = |Listed { key, meta }: Listed| Hold {
+        let listed = self.store().list(&prefix, None, LIST_PAGE_SIZE).await?;
+        let hold = |ListedObject { key, meta }: ListedObject| Hold {
             holder: key.strip_prefix(&prefix).unwrap_or(&key).to_owned(),
             since_ms: meta.modified_ms,
         };

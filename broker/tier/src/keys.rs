@@ -130,8 +130,8 @@ pub fn parse_in_partition(key: &str, prefix: &str) -> Option<PartitionObject> {
 
 /// Parses a number of exactly `count` digits.
 pub fn digits(text: &str, count: usize) -> Option<u64> {
-    let sound = text.len() == count && text.bytes().all(|byte| byte.is_ascii_digit());
-    sound.then(|| text.parse().ok()).flatten()
+    let is_valid = text.len() == count && text.bytes().all(|byte| byte.is_ascii_digit());
+    is_valid.then(|| text.parse().ok()).flatten()
 }
 
 /// Parses a UUID in canonical form.
@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_and_nothing_else_is() {
+    fn only_keys_that_we_write_are_parsed() {
         let (cluster, upload) = (Uuid::from_u128(1), Uuid::from_u128(7));
         let at = PartitionKey {
             topic: Uuid::from_u128(2),
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_sort_as_what_they_mean() {
+    fn keys_sort_numerically() {
         let at = PartitionKey {
             topic: Uuid::from_u128(2),
             index: 3,

@@ -23,7 +23,7 @@ pub const INDEX_INTERVAL_BYTES: u64 = 64 * 1024;
 pub const CHUNK_BYTES: u64 = 1024 * 1024;
 
 /// Maximum chunks of one read that are fetched concurrently.
-pub const CHUNKS_AT_ONCE: usize = 8;
+pub const CHUNK_CONCURRENCY: usize = 8;
 
 /// Size of the pieces in which a local segment is read, verified and written to the store.
 pub const UPLOAD_PIECE_BYTES: usize = 1024 * 1024;
@@ -32,7 +32,7 @@ pub const UPLOAD_PIECE_BYTES: usize = 1024 * 1024;
 pub const VERIFY_PIECE_BYTES: u64 = 4 * 1024 * 1024;
 
 /// Page size of a listing: the maximum that S3 returns.
-pub const LIST_PAGE: usize = 1_000;
+pub const LIST_PAGE_SIZE: usize = 1_000;
 
 /// Maximum numbers tried for one manifest. A number is only taken by an attempt whose response was
 /// lost, so this many in a row do not occur.
@@ -75,7 +75,7 @@ pub const ADOPT_WAIT_MS: u64 = 10 * FENCE_AGE_MS_MAX;
 
 /// Interval between checks for holds. They run even if there is nothing to delete, so that
 /// operators see the holds.
-pub const HOLD_LOOK_INTERVAL_MS: u64 = 60_000;
+pub const HOLD_CHECK_INTERVAL_MS: u64 = 60_000;
 
 /// Minimum grace period: longer than any fetch may keep using a head.
 pub const GRACE_MS_MIN: u64 = 60_000;

@@ -140,7 +140,7 @@ pub struct Manifest {
 
 /// The location of an offset in a manifest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place<'a> {
+pub enum Location<'a> {
     /// In a page.
     Page(&'a PageRef),
     /// In the tail.
@@ -208,15 +208,15 @@ impl Manifest {
     }
 
     /// Returns the location of `offset`, or `None` outside `start..end`.
-    pub fn locate(&self, offset: Offset) -> Option<Place<'_>> {
+    pub fn locate(&self, offset: Offset) -> Option<Location<'_>> {
         if offset < self.start || offset >= self.end {
             return None;
         }
         let page = self.pages.partition_point(|page| page.end <= offset);
         if let Some(page) = self.pages.get(page) {
-            return Some(Place::Page(page));
+            return Some(Location::Page(page));
         }
-        locate(&self.entries, offset).map(Place::Entry)
+        locate(&self.entries, offset).map(Location::Entry)
     }
 
     /// Checks the manifest's invariants.
@@ -241,10 +241,10 @@ impl Manifest {
         }
         let mut uploads: Vec<Uuid> = self.entries.iter().map(|entry| entry.upload).collect();
         uploads.extend(self.pages.iter().map(|page| page.upload));
-        let named = uploads.len();
+        let count = uploads.len();
         uploads.sort_unstable();
         uploads.dedup();
-        if uploads.len() < named {
+        if uploads.len() < count {
             return Err("names an object twice".to_owned());
         }
         Ok(())

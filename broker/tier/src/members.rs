@@ -35,7 +35,7 @@ pub struct Members {
 
 impl Members {
     /// Membership of a single-broker cluster, whose metadata is always current.
-    pub fn alone() -> Members {
+    pub fn single_broker() -> Members {
         Members {
             confirmed_ms: u64::MAX,
             revision: u64::MAX,

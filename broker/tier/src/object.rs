@@ -18,7 +18,7 @@ pub(crate) const TRAILER_BYTES: u64 = 24;
 
 /// An entry of the sparse index: the start of a batch in the segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct IndexPlace {
+pub struct IndexEntry {
     /// Offset of the batch relative to the segment's base offset.
     pub relative_offset: u32,
     /// Byte position of the batch.
@@ -27,9 +27,9 @@ pub struct IndexPlace {
     pub max_before_ms: i64,
 }
 
-impl IndexPlace {
+impl IndexEntry {
     /// The implicit entry for the segment's first batch.
-    pub const FIRST: IndexPlace = IndexPlace {
+    pub const FIRST: IndexEntry = IndexEntry {
         relative_offset: 0,
         position: 0,
         max_before_ms: i64::MIN,
@@ -51,11 +51,11 @@ pub struct Footer {
     /// Epochs of its batches.
     pub epochs: Epochs,
     /// The sparse index, in order.
-    pub index: Vec<IndexPlace>,
+    pub index: Vec<IndexEntry>,
     /// Largest timestamp of its records.
     pub max_timestamp_ms: i64,
     /// Append time markers: offset, and milliseconds since the Unix epoch.
-    pub append_marks: Vec<(Offset, i64)>,
+    pub append_markers: Vec<(Offset, i64)>,
     /// Upper bound on the append time of its records.
     pub latest_append_ms: Option<i64>,
     /// The producer snapshot at its end, if the log had one.
@@ -75,13 +75,13 @@ impl Footer {
             index_offsets: self
                 .index
                 .iter()
-                .map(|place| place.relative_offset)
+                .map(|entry| entry.relative_offset)
                 .collect(),
-            index_positions: self.index.iter().map(|place| place.position).collect(),
-            index_max_before_ms: self.index.iter().map(|place| place.max_before_ms).collect(),
+            index_positions: self.index.iter().map(|entry| entry.position).collect(),
+            index_max_before_ms: self.index.iter().map(|entry| entry.max_before_ms).collect(),
             max_timestamp_ms: self.max_timestamp_ms,
             append_marks: self
-                .append_marks
+                .append_markers
                 .iter()
                 .map(|&(offset, ms)| wire::AppendMark {
                     offset: offset.get(),
@@ -102,15 +102,15 @@ impl Footer {
             .index_positions
             .iter()
             .zip(&message.index_max_before_ms);
-        let place = |(&relative_offset, (&position, &max_before_ms))| IndexPlace {
+        let entry = |(&relative_offset, (&position, &max_before_ms))| IndexEntry {
             relative_offset,
             position,
             max_before_ms,
         };
-        let index: Vec<IndexPlace> = offsets.zip(rest).map(place).collect();
-        let grows = index
+        let index: Vec<IndexEntry> = offsets.zip(rest).map(entry).collect();
+        let is_increasing = index
             .is_sorted_by(|a, b| a.relative_offset < b.relative_offset && a.position < b.position);
-        if !grows {
+        if !is_increasing {
             return Err("has an index that is not strictly increasing".to_owned());
         }
         let mark = |mark: &wire::AppendMark| Ok((offset(mark.offset)?, mark.time_ms));
@@ -126,7 +126,7 @@ impl Footer {
             epochs: wire::read_epochs(&message.epochs)?,
             index,
             max_timestamp_ms: message.max_timestamp_ms,
-            append_marks: message
+            append_markers: message
                 .append_marks
                 .iter()
                 .map(mark)
@@ -137,23 +137,23 @@ impl Footer {
     }
 
     /// Returns the last index entry at or below `offset`, and the position of the next one.
-    pub fn locate(&self, offset: Offset) -> (IndexPlace, Option<u32>) {
+    pub fn locate(&self, offset: Offset) -> (IndexEntry, Option<u32>) {
         let relative = offset.get().saturating_sub(self.base_offset.get());
-        let later = self
+        let next_index = self
             .index
-            .partition_point(|place| u64::from(place.relative_offset) <= relative);
-        let place = later.checked_sub(1).and_then(|at| self.index.get(at));
-        let next = self.index.get(later).map(|place| place.position);
-        (place.copied().unwrap_or(IndexPlace::FIRST), next)
+            .partition_point(|entry| u64::from(entry.relative_offset) <= relative);
+        let entry = next_index.checked_sub(1).and_then(|at| self.index.get(at));
+        let next = self.index.get(next_index).map(|entry| entry.position);
+        (entry.copied().unwrap_or(IndexEntry::FIRST), next)
     }
 
     /// Returns the last index entry before which every timestamp is less than `timestamp_ms`.
-    pub fn locate_time(&self, timestamp_ms: i64) -> IndexPlace {
-        let later = self
+    pub fn locate_time(&self, timestamp_ms: i64) -> IndexEntry {
+        let next_index = self
             .index
-            .partition_point(|place| place.max_before_ms < timestamp_ms);
-        let place = later.checked_sub(1).and_then(|at| self.index.get(at));
-        place.copied().unwrap_or(IndexPlace::FIRST)
+            .partition_point(|entry| entry.max_before_ms < timestamp_ms);
+        let entry = next_index.checked_sub(1).and_then(|at| self.index.get(at));
+        entry.copied().unwrap_or(IndexEntry::FIRST)
     }
 }
 
@@ -184,9 +184,9 @@ impl Trailer {
 pub(crate) struct Indexer {
     base_offset: Offset,
     position: u64,
-    last_place: u64,
+    last_entry_position: u64,
     max_timestamp_ms: i64,
-    places: Vec<IndexPlace>,
+    entries: Vec<IndexEntry>,
 }
 
 impl Indexer {
@@ -194,14 +194,14 @@ impl Indexer {
         Indexer {
             base_offset,
             position: 0,
-            last_place: 0,
+            last_entry_position: 0,
             max_timestamp_ms: i64::MIN,
-            places: Vec::new(),
+            entries: Vec::new(),
         }
     }
 
     /// Indexes the next batches, which must be complete and verified.
-    pub(crate) fn note_all(&mut self, batches: &Bytes) {
+    pub(crate) fn add_batches(&mut self, batches: &Bytes) {
         let mut rest = batches.clone();
         for header in headwater_record::headers(batches) {
             let bytes = rest.split_to(header.size_bytes.min(rest.len()));
@@ -210,28 +210,28 @@ impl Indexer {
                     .map_or(header.base_timestamp_ms, |batch| batch.max_timestamp_ms()),
                 false => header.max_timestamp_ms,
             };
-            self.note(&header, max_ms);
+            self.add_batch(&header, max_ms);
         }
     }
 
-    fn note(&mut self, header: &BatchHeader, max_timestamp_ms: i64) {
-        if self.position >= self.last_place + INDEX_INTERVAL_BYTES {
+    fn add_batch(&mut self, header: &BatchHeader, max_timestamp_ms: i64) {
+        if self.position >= self.last_entry_position + INDEX_INTERVAL_BYTES {
             let relative = header.base_offset.since(self.base_offset);
             // Both fit in `u32`: the segment limits guarantee it.
-            self.places.push(IndexPlace {
+            self.entries.push(IndexEntry {
                 relative_offset: u32::try_from(relative).unwrap_or(u32::MAX),
                 position: u32::try_from(self.position).unwrap_or(u32::MAX),
                 max_before_ms: self.max_timestamp_ms,
             });
-            self.last_place = self.position;
+            self.last_entry_position = self.position;
         }
         self.max_timestamp_ms = self.max_timestamp_ms.max(max_timestamp_ms);
         self.position += header.size_bytes as u64;
     }
 
     /// Returns the index entries and the largest timestamp.
-    pub(crate) fn finish(self) -> (Vec<IndexPlace>, i64) {
-        (self.places, self.max_timestamp_ms)
+    pub(crate) fn finish(self) -> (Vec<IndexEntry>, i64) {
+        (self.entries, self.max_timestamp_ms)
     }
 }
 
@@ -240,8 +240,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_footer_reads_back_and_finds_offsets_and_times() {
-        let place = |relative_offset, position, max_before_ms| IndexPlace {
+    fn a_footer_round_trips_and_finds_offsets_and_times() {
+        let entry = |relative_offset, position, max_before_ms| IndexEntry {
             relative_offset,
             position,
             max_before_ms,
@@ -256,19 +256,19 @@ mod tests {
             end_offset: Offset::new(200),
             leader_epoch: LeaderEpoch(3),
             epochs: Epochs::from_entries(&[(LeaderEpoch(2), Offset::new(90))]).unwrap(),
-            index: vec![place(20, 500, 7), place(60, 900, 9)],
+            index: vec![entry(20, 500, 7), entry(60, 900, 9)],
             max_timestamp_ms: 11,
-            append_marks: vec![(Offset::new(100), 5)],
+            append_markers: vec![(Offset::new(100), 5)],
             latest_append_ms: Some(6),
             producers: Some(vec![1, 2]),
         };
         assert_eq!(Footer::decode(&footer.encode()), Ok(footer.clone()));
         let at = |offset| footer.locate(Offset::new(offset));
-        assert_eq!(at(119), (IndexPlace::FIRST, Some(500)));
-        assert_eq!(at(120), (place(20, 500, 7), Some(900)));
-        assert_eq!(at(199), (place(60, 900, 9), None));
-        assert_eq!(footer.locate_time(7), IndexPlace::FIRST);
-        assert_eq!(footer.locate_time(8), place(20, 500, 7));
-        assert_eq!(footer.locate_time(10), place(60, 900, 9));
+        assert_eq!(at(119), (IndexEntry::FIRST, Some(500)));
+        assert_eq!(at(120), (entry(20, 500, 7), Some(900)));
+        assert_eq!(at(199), (entry(60, 900, 9), None));
+        assert_eq!(footer.locate_time(7), IndexEntry::FIRST);
+        assert_eq!(footer.locate_time(8), entry(20, 500, 7));
+        assert_eq!(footer.locate_time(10), entry(60, 900, 9));
     }
 }

@@ -23,49 +23,53 @@ const OWNER_BYTES_MAX: u64 = 1 << 20;
 
 /// The contents of an owner object: its writer, and the other brokers' owners at that time.
 #[derive(Clone, Debug)]
-pub(crate) struct Record {
+pub(crate) struct OwnerRecord {
     pub(crate) owner: Owner,
-    pub(crate) beside: Vec<Owner>,
+    pub(crate) peers: Vec<Owner>,
 }
 
 /// The contents found under an owner number.
-enum Found {
-    Nothing,
+enum OwnerSlot {
+    Empty,
     /// A corrupt object. Its writer failed to verify it and took another number.
-    Attempt,
-    Record(Record),
+    FailedAttempt,
+    Record(OwnerRecord),
 }
 
 /// A process's view of its ownership.
 #[derive(Clone, Debug)]
 pub(crate) struct Ownership {
-    own: Owner,
+    own_process: Owner,
     /// The owning processes of the other brokers.
-    beside: BTreeMap<u32, Owner>,
+    peers: BTreeMap<u32, Owner>,
     /// The highest owner number checked so far.
-    pub(crate) seen: u64,
+    pub(crate) checked_up_to: u64,
 }
 
 impl Ownership {
-    fn new(own: Owner) -> Ownership {
+    fn new(own_process: Owner) -> Ownership {
         Ownership {
-            own,
-            beside: BTreeMap::new(),
-            seen: 0,
+            own_process,
+            peers: BTreeMap::new(),
+            checked_up_to: 0,
         }
     }
 
     /// Succeeds the last owner, unless that was started after this process or belongs to a later
     /// history. Keeps the peers that are still registered.
-    fn take_over_from(&mut self, last: &Record, members: &Members) -> Result<(), TierError> {
-        self.beside.clear();
-        for &other in last.beside.iter().chain([&last.owner]) {
-            if other.broker != self.own.broker {
+    fn take_over_from(&mut self, last: &OwnerRecord, members: &Members) -> Result<(), TierError> {
+        self.peers.clear();
+        for &other in last.peers.iter().chain([&last.owner]) {
+            if other.broker != self.own_process.broker {
                 members.check(other)?;
                 if members.is_registered(other) {
-                    self.beside.insert(other.broker, other);
+                    self.peers.insert(other.broker, other);
                 }
-            } else if planted::instead(Bug::OwnerOfAnyEpoch, other.epoch > self.own.epoch, false) {
+            } else if planted::instead(
+                Bug::OwnerOfAnyEpoch,
+                other.epoch > self.own_process.epoch,
+                false,
+            ) {
                 return Err(TierError::Superseded);
             }
         }
@@ -73,18 +77,18 @@ impl Ownership {
     }
 
     /// Accepts a newer owner as a peer. Fails if it replaces this process.
-    fn go_on_beside(&mut self, other: Owner, members: &Members) -> Result<(), TierError> {
-        if other.process == self.own.process {
+    fn add_peer(&mut self, other: Owner, members: &Members) -> Result<(), TierError> {
+        if other.process == self.own_process.process {
             // Our own attempt, whose response was lost.
             return Ok(());
         }
-        if other.broker == self.own.broker {
+        if other.broker == self.own_process.broker {
             return Err(TierError::Superseded);
         }
         members.check(other)?;
-        let known = self.beside.insert(other.broker, other);
+        let previous = self.peers.insert(other.broker, other);
         // The same epoch for two processes means that the history has diverged.
-        match known.is_some_and(|known| known.epoch == other.epoch && known != other) {
+        match previous.is_some_and(|previous| previous.epoch == other.epoch && previous != other) {
             true => Err(TierError::Superseded),
             false => Ok(()),
         }
@@ -92,8 +96,8 @@ impl Ownership {
 
     fn encode(&self) -> Bytes {
         let message = wire::Owner {
-            peers: self.beside.values().map(to_wire).collect(),
-            ..to_wire(&self.own)
+            peers: self.peers.values().map(to_wire).collect(),
+            ..to_wire(&self.own_process)
         };
         frame::encode(OWNER, &message)
     }
@@ -110,17 +114,17 @@ impl Tier {
     /// owns them.
     pub(crate) async fn take_over(
         &self,
-        own: Owner,
+        own_process: Owner,
         members: &Members,
     ) -> Result<Ownership, TierError> {
-        let mut ownership = Ownership::new(own);
+        let mut ownership = Ownership::new(own_process);
         let prefix = keys::owner_prefix(self.cluster());
         let listed = list_all(self.store(), &prefix).await?;
         let number = |key: &String| keys::digits(key.strip_prefix(&prefix)?, 20);
         let listed: Vec<u64> = listed.iter().filter_map(number).collect();
         // Find the last readable owner. Any later objects are corrupt attempts.
         for &number in listed.iter().rev() {
-            if let Found::Record(last) = self.owner(number).await? {
+            if let OwnerSlot::Record(last) = self.read_owner(number).await? {
                 ownership.take_over_from(&last, members)?;
                 break;
             }
@@ -134,7 +138,7 @@ impl Tier {
                 // The listing lagged, another process was faster, or this is our own attempt whose
                 // response was lost.
                 Err(error) if error.kind == StoreErrorKind::Exists => {
-                    if let Found::Record(last) = self.owner(number).await? {
+                    if let OwnerSlot::Record(last) = self.read_owner(number).await? {
                         ownership.take_over_from(&last, members)?;
                     }
                     continue;
@@ -142,8 +146,8 @@ impl Tier {
                 put => put?,
             }
             self.verify_small(&key, &bytes).await?;
-            self.forget_owners(&listed, number, kept).await;
-            ownership.seen = number;
+            self.prune_owners(&listed, number, kept).await;
+            ownership.checked_up_to = number;
             return Ok(ownership);
         }
         Err(TierError::Damaged {
@@ -158,39 +162,39 @@ impl Tier {
     /// [`TierError::Superseded`] if one of them replaces this process, or if the last number that
     /// it saw has been
     /// deleted. Numbers are deleted in order, so that one is checked last.
-    pub(crate) async fn look_behind(
+    pub(crate) async fn check_newer_owners(
         &self,
         mut ownership: Ownership,
         members: &Members,
     ) -> Result<Ownership, TierError> {
         loop {
-            let number = ownership.seen.saturating_add(1);
-            match self.owner(number).await? {
-                Found::Nothing => break,
-                Found::Attempt => {}
-                Found::Record(record) => ownership.go_on_beside(record.owner, members)?,
+            let number = ownership.checked_up_to.saturating_add(1);
+            match self.read_owner(number).await? {
+                OwnerSlot::Empty => break,
+                OwnerSlot::FailedAttempt => {}
+                OwnerSlot::Record(record) => ownership.add_peer(record.owner, members)?,
             }
-            ownership.seen = number;
+            ownership.checked_up_to = number;
         }
-        let key = keys::owner(self.cluster(), ownership.seen);
+        let key = keys::owner(self.cluster(), ownership.checked_up_to);
         match self.store().stat(&key).await {
             Err(error) if error.kind == StoreErrorKind::NotFound => Err(TierError::Superseded),
             stat => Ok(stat.map(|_| ownership)?),
         }
     }
 
-    async fn owner(&self, number: u64) -> Result<Found, TierError> {
+    async fn read_owner(&self, number: u64) -> Result<OwnerSlot, TierError> {
         let key = keys::owner(self.cluster(), number);
         let read = || self.store().read(&key, 0..OWNER_BYTES_MAX);
         let bytes = match read().await {
-            Err(error) if error.kind == StoreErrorKind::NotFound => return Ok(Found::Nothing),
+            Err(error) if error.kind == StoreErrorKind::NotFound => return Ok(OwnerSlot::Empty),
             read => read?,
         };
         if let Ok(record) = decode(&bytes) {
-            return Ok(Found::Record(record));
+            return Ok(OwnerSlot::Record(record));
         }
         match read().await? == bytes {
-            true => Ok(Found::Attempt),
+            true => Ok(OwnerSlot::FailedAttempt),
             false => Err(TierError::Unverified {
                 object: key.clone(),
                 detail: "reads differently each time".to_owned(),
@@ -200,7 +204,7 @@ impl Tier {
 
     /// Deletes long-superseded owner objects in ascending order. Otherwise an owner whose object
     /// remains could mistake a deleted successor for none. The next owner retries failed deletions.
-    async fn forget_owners(&self, listed: &[u64], number: u64, kept: u64) {
+    async fn prune_owners(&self, listed: &[u64], number: u64, kept: u64) {
         let is_old = |old: &&u64| old.saturating_add(kept) <= number;
         for &old in listed.iter().filter(is_old) {
             let key = keys::owner(self.cluster(), old);
@@ -220,11 +224,11 @@ fn to_wire(owner: &Owner) -> wire::Owner {
     }
 }
 
-fn decode(bytes: &[u8]) -> Result<Record, String> {
+fn decode(bytes: &[u8]) -> Result<OwnerRecord, String> {
     let message: wire::Owner = frame::decode(OWNER, bytes)?;
-    Ok(Record {
+    Ok(OwnerRecord {
         owner: from_wire(&message)?,
-        beside: message
+        peers: message
             .peers
             .iter()
             .map(from_wire)
@@ -234,11 +238,11 @@ fn decode(bytes: &[u8]) -> Result<Record, String> {
 
 /// Single-broker releases wrote only the epoch. That broker had id 1.
 fn from_wire(message: &wire::Owner) -> Result<Owner, String> {
-    let is_alone = message.broker == 0;
+    let is_legacy = message.broker == 0;
     Ok(Owner {
-        broker: if is_alone { 1 } else { message.broker },
+        broker: if is_legacy { 1 } else { message.broker },
         epoch: message.broker_epoch,
-        process: match is_alone {
+        process: match is_legacy {
             true => Uuid::nil(),
             false => wire::uuid(&message.process)?,
         },

@@ -17,10 +17,10 @@ use uuid::Uuid;
 
 use crate::commit::CommitJob;
 use crate::error::TierError;
+use crate::gc::{GcJob, GcReport};
 use crate::limits::{PARTITION_UPLOADS_MAX, RETRY_MS_MAX, RETRY_MS_MIN, TRIM_INTERVAL_MS};
 use crate::manifest::Head;
 use crate::retain::{RetainJob, Retention};
-use crate::sweep::{SweepJob, SweepReport};
 use crate::upload::{UploadJob, Uploaded};
 
 /// The state of a partition's log, as input to a plan.
@@ -52,7 +52,7 @@ pub struct Policy {
     /// Time that an unreferenced object is kept.
     pub grace_ms: u64,
     /// Interval between garbage collections of the partition.
-    pub sweep_interval_ms: u64,
+    pub gc_interval_ms: u64,
     /// Clusters under whose prefixes garbage is collected.
     pub clusters: Vec<Uuid>,
 }
@@ -69,17 +69,17 @@ impl Policy {
 /// receives its result.
 #[derive(Clone, Debug)]
 pub enum Action {
-    /// [`crate::Tier::upload`], then [`Partition::uploaded`].
+    /// [`crate::Tier::upload`], then [`Partition::on_uploaded`].
     Upload(UploadJob),
-    /// [`crate::Tier::write_manifest`], then [`Partition::written`].
+    /// [`crate::Tier::write_manifest`], then [`Partition::on_manifest_written`].
     Write(CommitJob),
-    /// [`crate::Tier::retain`], then [`Partition::retained`].
+    /// [`crate::Tier::retain`], then [`Partition::on_retention_checked`].
     Retain(RetainJob),
-    /// [`crate::Tier::sweep`], then [`Partition::swept`].
-    Sweep(SweepJob),
+    /// [`crate::Tier::collect_garbage`], then [`Partition::on_gc_finished`].
+    CollectGarbage(GcJob),
 }
 
-/// A head to propose to the metadata. The result goes to [`Partition::committed`].
+/// A head to propose to the metadata. The result goes to [`Partition::on_commit_result`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Proposal {
     pub key: PartitionKey,
@@ -94,7 +94,7 @@ struct Upload {
     end: Offset,
     id: Uuid,
     /// `None` while the upload is in flight.
-    done: Option<Uploaded>,
+    result: Option<Uploaded>,
 }
 
 /// The cause of a failed attempt.
@@ -122,7 +122,7 @@ pub struct Partition {
     leader_epoch: LeaderEpoch,
     head: Option<Head>,
     /// Monotonic time at which this leadership started.
-    led_since_ms: u64,
+    leader_since_ms: u64,
     /// Numbers of replaced heads, each with the time until which its objects must be kept.
     replaced: VecDeque<(u64, u64)>,
     /// Contiguous uploads, keyed by the first offset that each serves.
@@ -131,20 +131,20 @@ pub struct Partition {
     writing: Option<Vec<Uuid>>,
     /// Pages of abandoned manifests. One of those may still become the head, until the head
     /// changes.
-    given_up: Vec<Uuid>,
+    abandoned_pages: Vec<Uuid>,
     retaining: bool,
-    sweeping: bool,
+    gc_running: bool,
     failures: u32,
     retry_at_ms: u64,
     retain_at_ms: u64,
     trim_at_ms: u64,
-    sweep_at_ms: u64,
+    gc_at_ms: u64,
     last_error: Option<Failure>,
     fenced: bool,
 }
 
 impl Partition {
-    /// Starts leading a partition. `spread_ms` is a random delay for the first garbage collection,
+    /// Starts leading a partition. `jitter_ms` is a random delay for the first garbage collection,
     /// so that a broker's partitions are not all collected at once.
     pub fn new(
         key: PartitionKey,
@@ -152,24 +152,24 @@ impl Partition {
         head: Option<Head>,
         now: Now,
         policy: &Policy,
-        spread_ms: u64,
+        jitter_ms: u64,
     ) -> Partition {
         Partition {
             key,
             leader_epoch,
             head,
-            led_since_ms: now.monotonic_ms,
+            leader_since_ms: now.monotonic_ms,
             replaced: VecDeque::new(),
             uploads: BTreeMap::new(),
             writing: None,
-            given_up: Vec::new(),
+            abandoned_pages: Vec::new(),
             retaining: false,
-            sweeping: false,
+            gc_running: false,
             failures: 0,
             retry_at_ms: 0,
             retain_at_ms: 0,
             trim_at_ms: 0,
-            sweep_at_ms: now.monotonic_ms + policy.first_grace_ms() + spread_ms,
+            gc_at_ms: now.monotonic_ms + policy.first_grace_ms() + jitter_ms,
             last_error: None,
             fenced: false,
         }
@@ -186,7 +186,7 @@ impl Partition {
 
     /// Returns the offset below which everything is in the tier or being uploaded, or `None` if
     /// nothing is.
-    pub fn reached(&self) -> Option<Offset> {
+    pub fn upload_end(&self) -> Option<Offset> {
         let upload = self.uploads.values().next_back().map(|upload| upload.end);
         upload.or(self.head.map(|head| head.end))
     }
@@ -214,8 +214,8 @@ impl Partition {
 
     /// Returns whether no job is in flight.
     pub fn is_idle(&self) -> bool {
-        let uploading = self.uploads.values().any(|upload| upload.done.is_none());
-        !(uploading || self.writing.is_some() || self.retaining || self.sweeping)
+        let uploading = self.uploads.values().any(|upload| upload.result.is_none());
+        !(uploading || self.writing.is_some() || self.retaining || self.gc_running)
     }
 
     /// Returns the actions to execute now. `head` is from metadata that was current at
@@ -228,24 +228,24 @@ impl Partition {
         log: &LogState,
         policy: &Policy,
         now: Now,
-        draw: &mut dyn FnMut() -> Uuid,
+        new_uuid: &mut dyn FnMut() -> Uuid,
     ) -> Vec<Action> {
-        self.follow(head, policy, now);
+        self.update_head(head, policy, now);
         let mut actions = Vec::new();
         if self.fenced || now.monotonic_ms < self.retry_at_ms {
             return actions;
         }
         if policy.tiering {
-            self.plan_uploads(log, draw, &mut actions);
+            self.plan_uploads(log, new_uuid, &mut actions);
         }
-        self.plan_write(log, now, draw, &mut actions);
+        self.plan_write(log, now, new_uuid, &mut actions);
         self.plan_retain(log, policy, now, &mut actions);
-        self.plan_sweep(confirmed_ms, policy, now, draw, &mut actions);
+        self.plan_gc(confirmed_ms, policy, now, new_uuid, &mut actions);
         actions
     }
 
     /// Applies the metadata's head, and drops the uploads that it includes or has made obsolete.
-    fn follow(&mut self, head: Option<Head>, policy: &Policy, now: Now) {
+    fn update_head(&mut self, head: Option<Head>, policy: &Policy, now: Now) {
         self.replaced
             .retain(|&(_, until_ms)| until_ms > now.monotonic_ms);
         if head == self.head {
@@ -257,11 +257,11 @@ impl Partition {
             self.replaced.push_back((old.number, until_ms));
             let moved = head.is_some_and(|head| head.start > old.start);
             if moved {
-                self.sweep_at_ms = self.sweep_at_ms.min(until_ms + 1);
+                self.gc_at_ms = self.gc_at_ms.min(until_ms + 1);
             }
         }
         self.head = head;
-        self.given_up.clear();
+        self.abandoned_pages.clear();
         let end = head.map_or(Offset::ZERO, |head| head.end);
         self.uploads.retain(|&start, _| start >= end);
     }
@@ -269,18 +269,18 @@ impl Partition {
     fn plan_uploads(
         &mut self,
         log: &LogState,
-        draw: &mut dyn FnMut() -> Uuid,
+        new_uuid: &mut dyn FnMut() -> Uuid,
         actions: &mut Vec<Action>,
     ) {
-        let mut next = self.reached();
-        let under_way = |uploads: &BTreeMap<Offset, Upload>| {
+        let mut next = self.upload_end();
+        let in_flight = |uploads: &BTreeMap<Offset, Upload>| {
             uploads
                 .values()
-                .filter(|upload| upload.done.is_none())
+                .filter(|upload| upload.result.is_none())
                 .count()
         };
         for segment in &log.sealed {
-            if under_way(&self.uploads) >= PARTITION_UPLOADS_MAX {
+            if in_flight(&self.uploads) >= PARTITION_UPLOADS_MAX {
                 break;
             }
             let reached = next.unwrap_or(Offset::ZERO);
@@ -295,11 +295,15 @@ impl Partition {
                 _ => segment.base_offset,
             };
             let base = segment.base_offset;
-            let id = planted::instead(Bug::ReuseUpload, draw(), Uuid::from_u64_pair(1, base.get()));
+            let id = planted::instead(
+                Bug::ReuseUpload,
+                new_uuid(),
+                Uuid::from_u64_pair(1, base.get()),
+            );
             let upload = Upload {
                 end: segment.end_offset,
                 id,
-                done: None,
+                result: None,
             };
             self.uploads.insert(start, upload);
             next = Some(segment.end_offset);
@@ -318,16 +322,16 @@ impl Partition {
         &mut self,
         log: &LogState,
         now: Now,
-        draw: &mut dyn FnMut() -> Uuid,
+        new_uuid: &mut dyn FnMut() -> Uuid,
         actions: &mut Vec<Action>,
     ) {
         if self.writing.is_some() {
             return;
         }
         let is_next =
-            |upload: &&Upload| planted::instead(Bug::ManifestGap, upload.done.is_some(), true);
+            |upload: &&Upload| planted::instead(Bug::ManifestGap, upload.result.is_some(), true);
         let ready = self.uploads.values().take_while(is_next);
-        let uploaded: Vec<Uploaded> = ready.filter_map(|upload| upload.done.clone()).collect();
+        let uploaded: Vec<Uploaded> = ready.filter_map(|upload| upload.result.clone()).collect();
         let trims = self.head.is_some_and(|head| {
             head.start < log.log_start
                 && head.start < head.end
@@ -342,7 +346,7 @@ impl Partition {
             parent: self.head,
             log_start: log.log_start,
             uploaded,
-            page: draw(),
+            page: new_uuid(),
         };
         let pages = planted::instead(Bug::SweepForgetsPages, job.pages().collect(), Vec::new());
         self.writing = Some(pages);
@@ -382,40 +386,45 @@ impl Partition {
         }));
     }
 
-    fn plan_sweep(
+    fn plan_gc(
         &mut self,
         confirmed_ms: u64,
         policy: &Policy,
         now: Now,
-        draw: &mut dyn FnMut() -> Uuid,
+        new_uuid: &mut dyn FnMut() -> Uuid,
         actions: &mut Vec<Action>,
     ) {
         // Without a head, nothing is known to be garbage: the metadata may have lost it.
         let Some(head) = self.head else { return };
-        let led_for_ms = now.monotonic_ms.saturating_sub(self.led_since_ms);
-        let is_new = led_for_ms < policy.first_grace_ms();
-        if self.sweeping || is_new || now.monotonic_ms < self.sweep_at_ms {
+        let leader_for_ms = now.monotonic_ms.saturating_sub(self.leader_since_ms);
+        let is_new = leader_for_ms < policy.first_grace_ms();
+        if self.gc_running || is_new || now.monotonic_ms < self.gc_at_ms {
             return;
         }
-        self.sweeping = true;
-        self.sweep_at_ms = now.monotonic_ms + policy.sweep_interval_ms;
+        self.gc_running = true;
+        self.gc_at_ms = now.monotonic_ms + policy.gc_interval_ms;
         let replaced = self.replaced.iter().map(|&(number, _)| number);
         let uploads = self.uploads.values();
         let uploads = planted::instead(Bug::SweepForgetsUploads, uploads, Default::default());
-        let pages = self.writing.iter().flatten().chain(&self.given_up).copied();
-        actions.push(Action::Sweep(SweepJob {
+        let pages = self
+            .writing
+            .iter()
+            .flatten()
+            .chain(&self.abandoned_pages)
+            .copied();
+        actions.push(Action::CollectGarbage(GcJob {
             key: self.key,
             as_of_ms: confirmed_ms.min(now.monotonic_ms),
             keep: replaced.chain([head.number]).collect(),
             in_progress: uploads.map(|upload| upload.id).chain(pages).collect(),
             grace_ms: policy.grace_ms,
             clusters: policy.clusters.clone(),
-            clock: draw(),
+            clock: new_uuid(),
         }));
     }
 
     /// Records the result of an upload. `jitter` is a random number.
-    pub fn uploaded(
+    pub fn on_uploaded(
         &mut self,
         job: &UploadJob,
         result: Result<Uploaded, TierError>,
@@ -428,21 +437,21 @@ impl Partition {
         }
         match result {
             Ok(done) => {
-                self.succeeded();
+                self.record_success();
                 if let Some(upload) = self.uploads.get_mut(&job.start) {
-                    upload.done = Some(done);
+                    upload.result = Some(done);
                 }
             }
             Err(error) => {
                 // Any object that it wrote is garbage. The later uploads are planned again.
                 self.uploads.split_off(&job.start);
-                self.failed(&error, now, jitter);
+                self.record_failure(&error, now, jitter);
             }
         }
     }
 
     /// Records the result of a manifest write. Returns the head to propose if it succeeded.
-    pub fn written(
+    pub fn on_manifest_written(
         &mut self,
         job: &CommitJob,
         result: Result<Head, TierError>,
@@ -457,7 +466,7 @@ impl Partition {
             }),
             Err(error) => {
                 self.writing = None;
-                self.failed(&error, now, jitter);
+                self.record_failure(&error, now, jitter);
                 None
             }
         }
@@ -465,16 +474,16 @@ impl Partition {
 
     /// Records that a proposal was accepted, rejected or abandoned. An accepted head arrives with
     /// the next plan.
-    pub fn committed(&mut self, refused: Option<&str>, now: Now, jitter: u64) {
+    pub fn on_commit_result(&mut self, rejected: Option<&str>, now: Now, jitter: u64) {
         let pages = self.writing.take();
-        match refused {
-            None => self.succeeded(),
+        match rejected {
+            None => self.record_success(),
             Some(reason) => {
-                self.given_up.extend(pages.into_iter().flatten());
+                self.abandoned_pages.extend(pages.into_iter().flatten());
                 // Drop all uploads. If the head differs from the expected one, finished uploads may
                 // not continue it, and those in flight would follow a gap.
                 self.uploads.retain(|_, upload| {
-                    planted::instead(Bug::RejectedLeavesGap, false, upload.done.is_none())
+                    planted::instead(Bug::RejectedLeavesGap, false, upload.result.is_none())
                 });
                 let failure = Failure {
                     reason: reason.to_owned(),
@@ -486,7 +495,7 @@ impl Partition {
     }
 
     /// Records the result of a retention check. Returns the new log start, if it moves.
-    pub fn retained(
+    pub fn on_retention_checked(
         &mut self,
         result: Result<Option<Offset>, TierError>,
         now: Now,
@@ -501,38 +510,38 @@ impl Partition {
                 start
             }
             Err(error) => {
-                self.failed(&error, now, jitter);
+                self.record_failure(&error, now, jitter);
                 None
             }
         }
     }
 
     /// Records the result of a garbage collection.
-    pub fn swept(
+    pub fn on_gc_finished(
         &mut self,
-        job: &SweepJob,
-        result: Result<SweepReport, TierError>,
+        job: &GcJob,
+        result: Result<GcReport, TierError>,
         now: Now,
         jitter: u64,
     ) {
-        self.sweeping = false;
+        self.gc_running = false;
         match result {
             Ok(report) if report.waiting > 0 || report.held > 0 => {
                 // Objects remain because of the grace period or a hold: check again after the grace
                 // period.
-                self.sweep_at_ms = self.sweep_at_ms.min(now.monotonic_ms + job.grace_ms);
+                self.gc_at_ms = self.gc_at_ms.min(now.monotonic_ms + job.grace_ms);
             }
             Ok(_) => {}
-            Err(error) => self.failed(&error, now, jitter),
+            Err(error) => self.record_failure(&error, now, jitter),
         }
     }
 
-    fn succeeded(&mut self) {
+    fn record_success(&mut self) {
         self.failures = 0;
         self.last_error = None;
     }
 
-    fn failed(&mut self, error: &TierError, now: Now, jitter: u64) {
+    fn record_failure(&mut self, error: &TierError, now: Now, jitter: u64) {
         self.fenced |= matches!(error, TierError::Fenced { .. } | TierError::Superseded);
         let failure = Failure {
             reason: error.to_string(),
@@ -549,9 +558,9 @@ impl Partition {
 
     /// Doubles the backoff up to its limit, with a jitter of ±50%.
     fn back_off(&mut self, failure: Failure, now: Now, jitter: u64) {
-        let pause_ms = (RETRY_MS_MIN << self.failures.min(16)).min(RETRY_MS_MAX);
+        let backoff_ms = (RETRY_MS_MIN << self.failures.min(16)).min(RETRY_MS_MAX);
         self.failures = self.failures.saturating_add(1);
-        self.retry_at_ms = now.monotonic_ms + pause_ms / 2 + jitter % pause_ms;
+        self.retry_at_ms = now.monotonic_ms + backoff_ms / 2 + jitter % backoff_ms;
         self.last_error = Some(failure);
     }
 }

@@ -40,7 +40,7 @@ pub struct RetainJob {
 
 /// A range of a partition that is deleted as a unit. `bytes` is a lower bound on its size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Piece {
+struct RetentionUnit {
     end: Offset,
     bytes: u64,
     latest_append_ms: Option<i64>,
@@ -66,19 +66,19 @@ impl Tier {
         if job.retention == Retention::default() {
             return Ok(None);
         }
-        let mut tiered: Vec<Piece> = Vec::new();
+        let mut tiered: Vec<RetentionUnit> = Vec::new();
         let mut pages = Vec::new();
         if let Some(head) = job.head {
             let manifest = self.manifest(job.key, head.number).await?;
             for page in &manifest.pages {
                 pages.push(*page);
-                tiered.push(Piece {
+                tiered.push(RetentionUnit {
                     end: page.end,
                     bytes: page.segment_bytes,
                     latest_append_ms: page.latest_append_ms,
                 });
             }
-            tiered.extend(manifest.entries.iter().map(|entry| Piece {
+            tiered.extend(manifest.entries.iter().map(|entry| RetentionUnit {
                 end: entry.end,
                 bytes: entry.counted_bytes(),
                 latest_append_ms: entry.latest_append_ms,
@@ -91,16 +91,16 @@ impl Tier {
             .sealed
             .iter()
             .filter(|segment| segment.end_offset > counted_end);
-        let local = local.map(|segment| Piece {
+        let local = local.map(|segment| RetentionUnit {
             end: segment.end_offset,
             bytes: bytes_above(counted_end, segment.base_offset, segment.size_bytes),
             latest_append_ms: segment.latest_append_ms,
         });
-        let mut left: Vec<Piece> = tiered.into_iter().chain(local).collect();
-        left.retain(|piece| piece.end > job.log_start);
+        let mut remaining: Vec<RetentionUnit> = tiered.into_iter().chain(local).collect();
+        remaining.retain(|unit| unit.end > job.log_start);
         let total_bytes =
-            left.iter().map(|piece| piece.bytes).sum::<u64>() + job.active_bytes(tier_end);
-        let (mut start, left_bytes) = take(&left, total_bytes, job);
+            remaining.iter().map(|unit| unit.bytes).sum::<u64>() + job.active_bytes(tier_end);
+        let (mut start, remaining_bytes) = deletable_prefix(&remaining, total_bytes, job);
         // A page that cannot be deleted whole may still have deletable entries.
         let from = start.unwrap_or(job.log_start);
         let page = pages
@@ -108,41 +108,44 @@ impl Tier {
             .find(|page| page.start <= from && from < page.end);
         if let Some(page) = page {
             let entries = self.page(job.key, page).await?;
-            let pieces = entries
+            let units = entries
                 .iter()
                 .filter(|entry| entry.end > from)
-                .map(|entry| Piece {
+                .map(|entry| RetentionUnit {
                     end: entry.end,
                     bytes: entry.counted_bytes(),
                     latest_append_ms: entry.latest_append_ms,
                 });
-            let pieces: Vec<Piece> = pieces.collect();
+            let units: Vec<RetentionUnit> = units.collect();
             // The page was counted in full, so subtract its already deleted entries.
-            let gone = entries.iter().filter(|entry| entry.end <= from);
-            let gone_bytes: u64 = gone.map(Entry::counted_bytes).sum();
-            let gone_bytes = planted::instead(Bug::RetainCountsGone, gone_bytes, 0);
-            let left_bytes = left_bytes.saturating_sub(gone_bytes);
-            start = take(&pieces, left_bytes, job).0.or(start);
+            let deleted = entries.iter().filter(|entry| entry.end <= from);
+            let deleted_bytes: u64 = deleted.map(Entry::counted_bytes).sum();
+            let deleted_bytes = planted::instead(Bug::RetainCountsGone, deleted_bytes, 0);
+            let remaining_bytes = remaining_bytes.saturating_sub(deleted_bytes);
+            start = deletable_prefix(&units, remaining_bytes, job).0.or(start);
         }
         Ok(start)
     }
 }
 
 /// Returns the end of the deletable prefix, and the bytes that remain.
-fn take(pieces: &[Piece], total_bytes: u64, job: &RetainJob) -> (Option<Offset>, u64) {
-    let mut left_bytes = total_bytes;
+fn deletable_prefix(
+    units: &[RetentionUnit],
+    total_bytes: u64,
+    job: &RetainJob,
+) -> (Option<Offset>, u64) {
+    let mut remaining_bytes = total_bytes;
     let mut start = None;
-    for piece in pieces {
-        let surplus = job
-            .retention
-            .bytes
-            .is_some_and(|kept| left_bytes.saturating_sub(piece.bytes) >= kept);
-        let expired = job.now.is_expired(piece.latest_append_ms, job.retention.ms);
-        if !(surplus || expired) || piece.end > job.committed {
+    for unit in units {
+        let surplus = job.retention.bytes.is_some_and(|retention_bytes| {
+            remaining_bytes.saturating_sub(unit.bytes) >= retention_bytes
+        });
+        let expired = job.now.is_expired(unit.latest_append_ms, job.retention.ms);
+        if !(surplus || expired) || unit.end > job.committed {
             break;
         }
-        left_bytes -= piece.bytes;
-        start = Some(piece.end);
+        remaining_bytes -= unit.bytes;
+        start = Some(unit.end);
     }
-    (start, left_bytes)
+    (start, remaining_bytes)
 }

@@ -41,7 +41,7 @@ pub struct Tier {
     page_entries: usize,
     chunks: Cache<(Uuid, u32), Bytes, ChunkWeight, Hasher>,
     meta: Cache<MetaKey, Meta, MetaWeight, Hasher>,
-    opening: Mutex<()>,
+    decode_lock: Mutex<()>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -81,7 +81,7 @@ impl Weighter<MetaKey, Meta> for MetaWeight {
             Meta::Page(entries) => size_of_val(&***entries),
             Meta::Footer(footer) => {
                 size_of_val(&*footer.index)
-                    + size_of_val(&*footer.append_marks)
+                    + size_of_val(&*footer.append_markers)
                     + footer.producers.as_ref().map_or(0, Vec::len)
             }
         };
@@ -122,7 +122,7 @@ impl Tier {
             page_entries: PAGE_ENTRIES,
             chunks: cache(limits.chunk_bytes, CHUNK_BYTES, ChunkWeight),
             meta: cache(limits.meta_bytes, 1_024, MetaWeight),
-            opening: Mutex::default(),
+            decode_lock: Mutex::default(),
         }
     }
 
@@ -149,8 +149,8 @@ impl Tier {
     }
 
     /// Serializes batch decoding for timestamp lookups, because a decoded batch may be large.
-    pub fn opening(&self) -> &Mutex<()> {
-        &self.opening
+    pub fn decode_lock(&self) -> &Mutex<()> {
+        &self.decode_lock
     }
 
     /// Returns the cached bytes of segment data, and of manifests, pages and footers.
@@ -166,7 +166,7 @@ impl Tier {
     ) -> Result<Arc<Manifest>, TierError> {
         let load = async {
             let object = keys::manifest(self.cluster, key, number);
-            let bytes = self.small(&object, FRAME_BYTES_MAX).await?;
+            let bytes = self.read_small(&object, FRAME_BYTES_MAX).await?;
             let manifest = Manifest::decode(&bytes).and_then(|manifest| {
                 match manifest.key == key && manifest.number == number {
                     true => Ok(manifest),
@@ -183,18 +183,18 @@ impl Tier {
     }
 
     /// Caches a manifest that was just written.
-    pub(crate) fn remember(&self, manifest: Manifest) {
+    pub(crate) fn cache_manifest(&self, manifest: Manifest) {
         let key = MetaKey::Manifest(manifest.key, manifest.number);
         self.meta.insert(key, Meta::Manifest(Arc::new(manifest)));
     }
 
     /// Evicts a manifest from the cache.
-    pub(crate) fn forget_manifest(&self, key: PartitionKey, number: u64) {
+    pub(crate) fn evict_manifest(&self, key: PartitionKey, number: u64) {
         self.meta.remove(&MetaKey::Manifest(key, number));
     }
 
     /// Evicts a page from the cache.
-    pub(crate) fn forget_page(&self, page: &PageRef) {
+    pub(crate) fn evict_page(&self, page: &PageRef) {
         self.meta.remove(&MetaKey::Page(page.upload));
     }
 
@@ -207,7 +207,7 @@ impl Tier {
         let load = async {
             let object = page.object_key(key);
             let bytes = self
-                .small(&object, page.frame_bytes.min(FRAME_BYTES_MAX))
+                .read_small(&object, page.frame_bytes.min(FRAME_BYTES_MAX))
                 .await?;
             let entries = decode_page(&bytes, page).map_err(damaged(&object))?;
             Ok(Meta::Page(Arc::new(entries)))
@@ -267,7 +267,7 @@ impl Tier {
     }
 
     /// Evicts a chunk that failed verification.
-    pub(crate) fn forget_chunk(&self, entry: &Entry, number: u32) {
+    pub(crate) fn evict_chunk(&self, entry: &Entry, number: u32) {
         self.chunks.remove(&(entry.upload, number));
     }
 
@@ -279,7 +279,7 @@ impl Tier {
         self.meta.get_or_insert_async(&key, load).await
     }
 
-    async fn small(&self, object: &str, bytes_max: u64) -> Result<Bytes, TierError> {
+    async fn read_small(&self, object: &str, bytes_max: u64) -> Result<Bytes, TierError> {
         match self.store.read(object, 0..bytes_max).await {
             Err(error) if error.kind == crate::StoreErrorKind::NotFound => {
                 Err(damaged(object)("is missing".to_owned()))

@@ -17,7 +17,7 @@ use crate::store::{ObjectWriter, StoreError};
 use crate::tier::Tier;
 
 /// Number of pieces read back concurrently.
-const VERIFY_AT_ONCE: usize = 4;
+const VERIFY_CONCURRENCY: usize = 4;
 
 /// A segment to be uploaded.
 #[derive(Clone, Debug)]
@@ -91,7 +91,7 @@ impl Tier {
                     return Err(error.into());
                 }
             };
-            indexer.note_all(&slice.bytes);
+            indexer.add_batches(&slice.bytes);
             crc = crc32c_append(crc, &slice.bytes);
             segment_bytes += slice.bytes.len() as u64;
             at = slice.next_offset;
@@ -107,7 +107,7 @@ impl Tier {
             epochs: epochs.clone(),
             index,
             max_timestamp_ms,
-            append_marks: context.append_markers,
+            append_markers: context.append_markers,
             latest_append_ms: context.latest_append_ms,
             producers: context.producers,
         };
@@ -165,7 +165,7 @@ impl Tier {
         };
         let crc = stream::iter(pieces)
             .map(read)
-            .buffered(VERIFY_AT_ONCE)
+            .buffered(VERIFY_CONCURRENCY)
             .try_fold(0, |crc, piece: Bytes| {
                 futures::future::ready(Ok(crc32c_append(crc, &piece)))
             });
@@ -173,12 +173,12 @@ impl Tier {
             return Err(unverified("the checksum differs".to_owned()));
         }
         let trailer = self.store().read(&object, covered..expected).await?;
-        let told = Trailer {
+        let expected_trailer = Trailer {
             segment_bytes: entry.segment_bytes,
             footer_bytes: entry.footer_bytes,
             crc: entry.crc,
         };
-        match trailer == told.encode() {
+        match trailer == expected_trailer.encode() {
             true => Ok(()),
             false => Err(unverified("the trailer differs".to_owned())),
         }

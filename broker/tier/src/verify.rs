@@ -44,7 +44,7 @@ pub enum ProblemKind {
 
 impl Problem {
     /// Converts an error that affects the records in `range`.
-    pub fn of(error: &TierError, range: Range<Offset>) -> Problem {
+    pub fn from_error(error: &TierError, range: Range<Offset>) -> Problem {
         problem(error, range)
     }
 }
@@ -58,10 +58,10 @@ impl Tier {
     ) -> Result<Vec<Entry>, Problem> {
         let lost = |error: TierError| problem(&error, head.start..head.end);
         // Bypass the cache, which would hide objects missing from the store.
-        self.forget_manifest(key, head.number);
+        self.evict_manifest(key, head.number);
         let manifest = self.manifest(key, head.number).await.map_err(lost)?;
         for page in &manifest.pages {
-            self.forget_page(page);
+            self.evict_page(page);
         }
         self.entries(&manifest).await.map_err(lost)
     }
@@ -75,7 +75,7 @@ impl Tier {
     ) -> Option<Problem> {
         let object = entry.object_key(key);
         let range = entry.start..entry.end;
-        let found = |kind, detail: String| {
+        let report = |kind, detail: String| {
             Some(Problem {
                 object: object.clone(),
                 range: range.clone(),
@@ -85,12 +85,12 @@ impl Tier {
         };
         match self.store().stat(&object).await {
             Err(error) if error.kind == StoreErrorKind::NotFound => {
-                return found(ProblemKind::Missing, "the object is missing".to_owned());
+                return report(ProblemKind::Missing, "the object is missing".to_owned());
             }
-            Err(error) => return found(ProblemKind::Unreadable, error.to_string()),
+            Err(error) => return report(ProblemKind::Unreadable, error.to_string()),
             Ok(meta) if meta.size_bytes != entry.object_bytes() => {
                 let (got, expected) = (meta.size_bytes, entry.object_bytes());
-                return found(
+                return report(
                     ProblemKind::Length,
                     format!("{got} bytes instead of {expected}"),
                 );
@@ -104,7 +104,7 @@ impl Tier {
             Ok(()) => None,
             Err(error) => {
                 let Problem { kind, detail, .. } = problem(&error, range.clone());
-                found(kind, detail)
+                report(kind, detail)
             }
         }
     }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use bytes::{Bytes, BytesMut};
-use headwater_tier::{Listed, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
+use headwater_tier::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 
 use crate::faults::Fault;
 use crate::simulation::{ProcessId, Simulation};
@@ -188,7 +188,7 @@ impl Store for BucketClient {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<Listed>, StoreError> {
+    ) -> Result<Vec<ListedObject>, StoreError> {
         let (name, after) = (prefix.to_owned(), after.map(str::to_owned));
         let list = move |simulation: &mut Simulation| {
             let world = &simulation.world;

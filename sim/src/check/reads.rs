@@ -42,7 +42,7 @@ impl Check {
     ) -> Result<(), String> {
         let untrue = |what: &str| Err(format!("a read at {from} failed with {error}, but {what}"));
         match error {
-            TierError::Store(error) if error.is_passing() => Ok(()),
+            TierError::Store(error) if error.is_transient() => Ok(()),
             TierError::DataLoss { range, object, .. } if self.damaged.contains(object) => {
                 let entries = self.named.values().flat_map(|named| &named.entries);
                 let mut entries = entries.filter(|entry| entry.object_key(self.key) == *object);

@@ -28,7 +28,7 @@ impl Broker {
         let tier = self.tier()?;
         let failed = |source: TierError| self.tier_error(partition, source);
         let not_there = TierError::NotInTier {
-            asked: from,
+            requested: from,
             start: from,
             end: from,
         };
@@ -113,7 +113,12 @@ impl Broker {
             let lost = Finding::lost_object(&topic, number, range, object);
             self.findings.add(lost);
         }
-        if let (TierError::NotInTier { asked, .. }, Ok(bounds)) = (&source, partition.bounds())
+        if let (
+            TierError::NotInTier {
+                requested: asked, ..
+            },
+            Ok(bounds),
+        ) = (&source, partition.bounds())
             && *asked < bounds.log_start
         {
             // Retention has overtaken the reader.

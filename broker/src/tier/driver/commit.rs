@@ -60,7 +60,8 @@ impl Driver {
                 tracing::warn!(partition = ?proposal.key, why = reason, "cannot commit a tier head");
             }
             let why = why.map(String::as_str);
-            slot.partition.committed(why, now, rand::rng().random());
+            slot.partition
+                .on_commit_result(why, now, rand::rng().random());
             self.wake(proposal.key);
         }
     }

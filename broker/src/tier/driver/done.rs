@@ -24,7 +24,7 @@ impl Driver {
                         .inc_by(uploaded.entry.segment_bytes);
                 }
                 if let Some(slot) = self.slots.get_mut(&job.key) {
-                    slot.partition.uploaded(&job, result, now, jitter);
+                    slot.partition.on_uploaded(&job, result, now, jitter);
                 }
                 self.wake(job.key);
             }
@@ -35,7 +35,9 @@ impl Driver {
                     // Ignore a manifest written under an earlier leader epoch.
                     && slot.partition.leader_epoch() == job.leader_epoch
                 {
-                    let proposal = slot.partition.written(&job, result, now, jitter);
+                    let proposal = slot
+                        .partition
+                        .on_manifest_written(&job, result, now, jitter);
                     self.proposals.extend(proposal);
                 }
                 self.wake(job.key);
@@ -43,7 +45,7 @@ impl Driver {
             Done::Retain(job, result) => {
                 self.note(result.as_ref().err());
                 if let Some(slot) = self.slots.get_mut(&job.key)
-                    && let Some(start) = slot.partition.retained(result, now, jitter)
+                    && let Some(start) = slot.partition.on_retention_checked(result, now, jitter)
                     && let Some(handle) = self.parts.registry.get(job.key)
                 {
                     handle.retain(start);
@@ -62,7 +64,7 @@ impl Driver {
                         .tier_objects_deleted
                         .inc_by(report.deleted);
                 }
-                slot.partition.swept(&job, result, now, jitter);
+                slot.partition.on_gc_finished(&job, result, now, jitter);
             }
             Done::Commit(proposals, result) => self.committed(&proposals, &result),
             Done::Delete(topic, result) => {

@@ -48,7 +48,11 @@ impl Slot {
         now_ms: u64,
     ) -> bool {
         let log_start = published.view.log_start();
-        let reached = self.partition.reached().unwrap_or(log_start).max(log_start);
+        let reached = self
+            .partition
+            .upload_end()
+            .unwrap_or(log_start)
+            .max(log_start);
         let sealed = self.tiering && published.sealed_end > reached;
         let moved = head != self.partition.head() || revision != self.revision;
         let something_to_do = self.touched || sealed || moved;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::Image;
-use headwater_tier::limits::HOLD_LOOK_INTERVAL_MS;
+use headwater_tier::limits::HOLD_CHECK_INTERVAL_MS;
 use headwater_tier::{StoreError, TierError, keys};
 use uuid::Uuid;
 
@@ -65,13 +65,13 @@ impl Driver {
             return;
         }
         self.looking_for_holds = true;
-        self.look_for_holds_at_ms = now_ms + HOLD_LOOK_INTERVAL_MS;
+        self.look_for_holds_at_ms = now_ms + HOLD_CHECK_INTERVAL_MS;
         let tier = self.parts.tier.clone();
         let clock = self.parts.clock.clone();
         self.spawn_small(async move {
             let now_ms = clock.now().monotonic_ms;
             let looked = match tier.fence.check(&tier.tier, now_ms).await {
-                Ok(()) => tier.fence.look_for_holds(&tier.tier, now_ms).await,
+                Ok(()) => tier.fence.check_holds(&tier.tier, now_ms).await,
                 Err(error) => Err(error),
             };
             Done::Holds(looked)

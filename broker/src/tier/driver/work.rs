@@ -8,8 +8,8 @@ use headwater_core::replica::TierView;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use headwater_tier::{
-    Action, CommitJob, Head, Hold, Proposal, RetainJob, StoreError, StoreErrorKind, SweepJob,
-    SweepReport, TierError, UploadJob, Uploaded,
+    Action, CommitJob, GcJob, GcReport, Head, Hold, Proposal, RetainJob, StoreError,
+    StoreErrorKind, TierError, UploadJob, Uploaded,
 };
 
 use super::super::segment::LocalSegment;
@@ -22,13 +22,13 @@ pub(super) enum Done {
     Upload(UploadJob, Result<Uploaded, TierError>),
     Write(CommitJob, Result<Head, TierError>),
     Retain(RetainJob, Result<Option<Offset>, TierError>),
-    Sweep(SweepJob, Result<SweepReport, TierError>),
+    Sweep(GcJob, Result<GcReport, TierError>),
     /// The rejected proposals with their reasons, or the error that failed all of them.
     Commit(Vec<Proposal>, Result<HashMap<PartitionKey, String>, String>),
     Delete(TopicId, Result<usize, TierError>),
     Snapshot(Update, Result<(), TierError>),
     /// Deletion of a topic's superseded metadata objects.
-    Trim(TopicId, Result<SweepReport, TierError>),
+    Trim(TopicId, Result<GcReport, TierError>),
     /// The holds on this cluster's objects.
     Holds(Result<Vec<Hold>, TierError>),
     /// A probe has finished. Its outcome is recorded in the tier's state.
@@ -86,13 +86,13 @@ impl Driver {
                 let result = tier.tier.retain(&job).await;
                 Done::Retain(job, result)
             }),
-            Action::Sweep(job) => {
+            Action::CollectGarbage(job) => {
                 let clock = self.parts.clock.clone();
                 self.spawn_small(async move {
                     let now_ms = move || clock.now().monotonic_ms;
                     let result = match ready {
                         Err(error) => Err(error),
-                        Ok(()) => tier.tier.sweep(&job, &tier.fence, &now_ms).await,
+                        Ok(()) => tier.tier.collect_garbage(&job, &tier.fence, &now_ms).await,
                     };
                     Done::Sweep(job, result)
                 });

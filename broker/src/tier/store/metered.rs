@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use headwater_tier::store::{Listed, ObjectMeta, ObjectWriter, Store, StoreError};
+use headwater_tier::store::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError};
 use tokio::sync::Semaphore;
 
 use super::{StoreMetrics, StoreOptions};
@@ -90,7 +90,7 @@ impl Store for Metered {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<Listed>, StoreError> {
+    ) -> Result<Vec<ListedObject>, StoreError> {
         self.reads
             .pass("list", self.store.list(prefix, after, limit))
             .await
@@ -193,7 +193,7 @@ mod tests {
             _: &str,
             _: Option<&str>,
             _: usize,
-        ) -> Result<Vec<Listed>, StoreError> {
+        ) -> Result<Vec<ListedObject>, StoreError> {
             self.reads.call(Vec::new()).await
         }
 

@@ -11,7 +11,8 @@ use arc_swap::ArcSwapOption;
 use async_trait::async_trait;
 use bytes::Bytes;
 use headwater_tier::store::{
-    Listed, ObjectMeta, ObjectStore, ObjectWriter, Store, StoreError, StoreErrorKind, WriteOptions,
+    ListedObject, ObjectMeta, ObjectStore, ObjectWriter, Store, StoreError, StoreErrorKind,
+    WriteOptions,
 };
 use tokio::sync::OnceCell;
 
@@ -238,7 +239,7 @@ impl Store for Renewed {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<Listed>, StoreError> {
+    ) -> Result<Vec<ListedObject>, StoreError> {
         let store = self.current("list", prefix).await?;
         self.source.note(store.list(prefix, after, limit).await)
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use headwater_log::sim::{self, SimDisk};
-use headwater_tier::store::{FsStore, Inline, Store, StoreError, StoreErrorKind, suite};
+use headwater_tier::store::{FsStore, InlineHost, Store, StoreError, StoreErrorKind, suite};
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use tempfile::TempDir;
@@ -218,7 +218,7 @@ impl Store for Careless {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<headwater_tier::store::Listed>, headwater_tier::store::StoreError> {
+    ) -> Result<Vec<headwater_tier::store::ListedObject>, headwater_tier::store::StoreError> {
         self.0.list(prefix, after, limit).await
     }
     async fn delete(&self, key: &str) -> Result<(), headwater_tier::store::StoreError> {
@@ -231,7 +231,7 @@ async fn a_store_that_takes_a_key_twice_is_refused_and_the_probe_is_taken_away()
     let dir = tempfile::tempdir().unwrap();
     let store = Careless(open_in(&dir, "memory:").unwrap());
     let error = probe(&store, Uuid::nil()).await.unwrap_err();
-    assert!(error.is_lasting(), "{error}");
+    assert!(error.is_permanent(), "{error}");
     assert!(error.detail.contains("ignores If-None-Match"), "{error}");
     assert!(store.list("", None, 10).await.unwrap().is_empty());
 }
@@ -240,11 +240,11 @@ async fn a_store_that_takes_a_key_twice_is_refused_and_the_probe_is_taken_away()
 async fn a_directory_without_hard_links_is_refused_with_the_reason() {
     const EPERM: i32 = 1;
     let disk = SimDisk::new(1);
-    let host = Arc::new(Inline::new(|_| None));
+    let host = Arc::new(InlineHost::new(|_| None));
     let store = FsStore::open(Arc::new(disk.clone()), host, Uuid::nil());
     disk.inject(sim::Fault::once(sim::SimOp::Link).with_errno(EPERM));
     let error = probe(&store, Uuid::nil()).await.unwrap_err();
-    assert!(error.is_lasting(), "{error}");
+    assert!(error.is_permanent(), "{error}");
     let error = explained(&error);
     assert!(error.contains("does not support hard links"), "{error}");
     assert!(!error.contains("credentials"), "{error}");
@@ -276,7 +276,7 @@ impl Store for Silent {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<headwater_tier::store::Listed>, StoreError> {
+    ) -> Result<Vec<headwater_tier::store::ListedObject>, StoreError> {
         self.0.list(prefix, after, limit).await
     }
     async fn delete(&self, key: &str) -> Result<(), StoreError> {

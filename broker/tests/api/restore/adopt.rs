@@ -6,7 +6,7 @@ use headwater_broker::restore::{RestoreOptions, Testing, restore};
 use headwater_log::PartitionKey;
 use headwater_proto::v1::position::Position;
 use headwater_record::{LeaderEpoch, Offset};
-use headwater_tier::{CacheLimits, FenceWatch, Members, Owner, SweepJob, Tier, bucket, keys};
+use headwater_tier::{CacheLimits, FenceWatch, GcJob, Members, Owner, Tier, bucket, keys};
 use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 use uuid::Uuid;
@@ -114,7 +114,7 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
         .await
         .unwrap();
     let watch = FenceWatch::default();
-    watch.follow(Members::alone());
+    watch.update_members(Members::single_broker());
     let own = Owner {
         // Broker ids are not reused: the restored cluster continues after the old one's.
         broker: 2,
@@ -124,7 +124,7 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
     watch.take_over(&tier, own).await.unwrap();
     tokio::time::sleep(Duration::from_millis(50)).await;
     let before = bucket.objects();
-    let sweep = |grace_ms| SweepJob {
+    let sweep = |grace_ms| GcJob {
         key,
         as_of_ms: 0,
         keep: vec![head],
@@ -133,11 +133,17 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
         clusters: vec![report.new_cluster_id, report.cluster_id],
         clock: Uuid::new_v4(),
     };
-    let young = tier.sweep(&sweep(600_000), &watch, &|| 0).await.unwrap();
+    let young = tier
+        .collect_garbage(&sweep(600_000), &watch, &|| 0)
+        .await
+        .unwrap();
     assert_eq!(young.deleted, 0);
     assert!(young.waiting > 1, "{young:?}");
     assert_eq!(bucket.objects(), before);
-    let old_enough = tier.sweep(&sweep(1), &watch, &|| 0).await.unwrap();
+    let old_enough = tier
+        .collect_garbage(&sweep(1), &watch, &|| 0)
+        .await
+        .unwrap();
     assert_eq!(old_enough.deleted, young.waiting);
     assert_eq!(bucket.keys(&garbage), [""; 0]);
     let of_partition = keys::partition_prefix(report.cluster_id, key);

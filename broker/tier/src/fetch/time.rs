@@ -6,11 +6,11 @@
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use super::Object;
+use super::ObjectReader;
 use crate::error::TierError;
 use crate::limits::{CHUNK_BYTES, UNSET_AHEAD_MS_MAX, UNSET_PROBE_BYTES, UNSET_PROBES_MAX};
 use crate::manifest::{Entry, Manifest};
-use crate::object::IndexPlace;
+use crate::object::IndexEntry;
 use crate::tier::Tier;
 
 /// An offset and the timestamp of its record.
@@ -94,11 +94,11 @@ impl Tier {
     }
 }
 
-impl Object<'_> {
+impl ObjectReader<'_> {
     async fn find_time(&self, lookup: &mut Lookup, may_be_unset: bool) -> Result<Match, TierError> {
-        let place = self.locate_time(lookup.timestamp_ms);
+        let index_entry = self.locate_time(lookup.timestamp_ms);
         let (indexed, indexed_max_ms) = match self.entry.max_timestamp_ms >= lookup.timestamp_ms {
-            true => (self.offset_of(place), place.max_before_ms),
+            true => (self.offset_of(index_entry), index_entry.max_before_ms),
             false => (self.entry.end, self.entry.max_timestamp_ms),
         };
         let mut at = self.offset_of(self.locate(lookup.from).0);
@@ -138,7 +138,7 @@ impl Object<'_> {
                 if header.has_unset_max_timestamp() {
                     bytes_max = u64::MAX;
                 }
-                let _turn = self.tier.opening().lock().await;
+                let _guard = self.tier.decode_lock().lock().await;
                 let offsets = lookup.from..Offset::MAX;
                 let found = batch.find_time(lookup.timestamp_ms, offsets, lookup.decoded_bytes_max);
                 if found.is_some() {
@@ -154,21 +154,21 @@ impl Object<'_> {
         Ok(None)
     }
 
-    fn locate_time(&self, timestamp_ms: i64) -> IndexPlace {
+    fn locate_time(&self, timestamp_ms: i64) -> IndexEntry {
         let footer = self.footer.as_ref();
-        footer.map_or(IndexPlace::FIRST, |footer| footer.locate_time(timestamp_ms))
+        footer.map_or(IndexEntry::FIRST, |footer| footer.locate_time(timestamp_ms))
     }
 
     /// Returns the offset of a batch before which all records were appended too early to match.
     fn locate_append(&self, lookup: &Lookup) -> Offset {
-        let marks = self.footer.iter().flat_map(|footer| &footer.append_marks);
-        let earlier = marks.take_while(|(_, ms)| !lookup.may_match_unset(Some(*ms)));
+        let markers = self.footer.iter().flat_map(|footer| &footer.append_markers);
+        let earlier = markers.take_while(|(_, ms)| !lookup.may_match_unset(Some(*ms)));
         let offset = earlier.last().map_or(Offset::ZERO, |(offset, _)| *offset);
         self.offset_of(self.locate(offset).0)
     }
 
-    fn offset_of(&self, place: IndexPlace) -> Offset {
-        let relative_offset = u64::from(place.relative_offset);
+    fn offset_of(&self, index_entry: IndexEntry) -> Offset {
+        let relative_offset = u64::from(index_entry.relative_offset);
         self.entry.base_offset.plus(relative_offset)
     }
 }

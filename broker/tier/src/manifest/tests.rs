@@ -31,25 +31,25 @@ fn entry(start: u64, end: u64) -> Entry {
     }
 }
 
-fn lineage() -> Epochs {
+fn epochs() -> Epochs {
     Epochs::from_entries(&[(LeaderEpoch(1), at(0)), (LeaderEpoch(2), at(15))]).unwrap()
 }
 
 fn manifest(ranges: &[(u64, u64)]) -> Manifest {
     let mut manifest = Manifest::first(CLUSTER, KEY, LeaderEpoch(1), at(ranges[0].0));
     for &(start, end) in ranges {
-        manifest.push(entry(start, end), &lineage());
+        manifest.push(entry(start, end), &epochs());
     }
     manifest.number = 4;
     manifest
 }
 
 #[test]
-fn a_manifest_reads_back_and_damage_is_noticed() {
-    let mut whole = manifest(&[(0, 10), (10, 20)]);
-    whole.entries[0].origin = OTHER;
-    let bytes = whole.encode();
-    assert_eq!(Manifest::decode(&bytes), Ok(whole));
+fn a_manifest_round_trips_and_corruption_is_detected() {
+    let mut intact = manifest(&[(0, 10), (10, 20)]);
+    intact.entries[0].origin = OTHER;
+    let bytes = intact.encode();
+    assert_eq!(Manifest::decode(&bytes), Ok(intact));
     for at in 0..bytes.len() {
         let mut damaged = bytes.to_vec();
         damaged[at] ^= 1;
@@ -59,7 +59,7 @@ fn a_manifest_reads_back_and_damage_is_noticed() {
 }
 
 #[test]
-fn a_page_reads_back_only_as_the_page_that_is_named() {
+fn a_page_decodes_only_with_its_own_reference() {
     let entries = vec![entry(0, 10), entry(10, 20)];
     let bytes = encode_page(&entries, CLUSTER);
     let page = PageRef {
@@ -82,7 +82,7 @@ fn a_page_reads_back_only_as_the_page_that_is_named() {
 }
 
 #[test]
-fn entries_that_overlap_or_leave_a_gap_are_refused() {
+fn entries_that_overlap_or_leave_a_gap_are_rejected() {
     for second in [entry(9, 20), entry(11, 20), entry(10, 10)] {
         let mut bad = manifest(&[(0, 10)]);
         bad.entries.push(second);
@@ -98,30 +98,33 @@ fn entries_that_overlap_or_leave_a_gap_are_refused() {
 }
 
 #[test]
-fn what_lies_wholly_below_the_start_is_forgotten() {
+fn entries_entirely_below_the_start_are_dropped() {
     let mut moved = manifest(&[(0, 10), (10, 20), (20, 30)]);
     moved.advance(at(12));
     assert_eq!(moved.entries.len(), 2);
     assert_eq!((moved.start, moved.end), (at(12), at(30)));
     assert_eq!(moved.locate(at(11)), None);
-    assert_eq!(moved.locate(at(12)), Some(Place::Entry(&entry(10, 20))));
+    assert_eq!(moved.locate(at(12)), Some(Location::Entry(&entry(10, 20))));
     moved.check().unwrap();
     moved.advance(at(50));
     assert_eq!(
         (moved.start, moved.end, moved.entries.len()),
         (at(50), at(50), 0)
     );
-    moved.push(entry(60, 70), &lineage());
+    moved.push(entry(60, 70), &epochs());
     assert_eq!((moved.start, moved.end), (at(60), at(70)));
     moved.check().unwrap();
 }
 
 #[test]
-fn every_offset_is_where_its_range_says() {
+fn every_offset_is_located_in_the_entry_that_covers_it() {
     let manifest = manifest(&[(5, 10), (10, 20)]);
     assert_eq!(manifest.locate(at(4)), None);
-    assert_eq!(manifest.locate(at(5)), Some(Place::Entry(&entry(5, 10))));
-    assert_eq!(manifest.locate(at(9)), Some(Place::Entry(&entry(5, 10))));
-    assert_eq!(manifest.locate(at(19)), Some(Place::Entry(&entry(10, 20))));
+    assert_eq!(manifest.locate(at(5)), Some(Location::Entry(&entry(5, 10))));
+    assert_eq!(manifest.locate(at(9)), Some(Location::Entry(&entry(5, 10))));
+    assert_eq!(
+        manifest.locate(at(19)),
+        Some(Location::Entry(&entry(10, 20)))
+    );
     assert_eq!(manifest.locate(at(20)), None);
 }

@@ -30,7 +30,7 @@ fn policy() -> Policy {
         wall_clock_suspect: false,
         retain_interval_ms: 1_000,
         grace_ms: GRACE_MS,
-        sweep_interval_ms: 3_600_000,
+        gc_interval_ms: 3_600_000,
         clusters: vec![Uuid::from_u128(9)],
     }
 }
@@ -60,34 +60,35 @@ fn head(number: u64, start: u64, end: u64) -> Head {
     }
 }
 
-struct Bench {
+struct Fixture {
     partition: Partition,
     policy: Policy,
-    drawn: u128,
+    ids_generated: u128,
 }
 
-impl Bench {
-    fn new(head: Option<Head>) -> Bench {
+impl Fixture {
+    fn new(head: Option<Head>) -> Fixture {
         let policy = policy();
-        Bench {
+        Fixture {
             partition: Partition::new(KEY, LeaderEpoch(1), head, now(0), &policy, 0),
             policy,
-            drawn: 0,
+            ids_generated: 0,
         }
     }
 
     fn plan(&mut self, head: Option<Head>, log: &LogState, ms: u64) -> Vec<Action> {
-        let drawn = &mut self.drawn;
-        let mut draw = || {
-            *drawn += 1;
-            Uuid::from_u128(*drawn)
+        let ids_generated = &mut self.ids_generated;
+        let mut next_id = || {
+            *ids_generated += 1;
+            Uuid::from_u128(*ids_generated)
         };
         self.partition
-            .plan(head, ms, log, &self.policy, now(ms), &mut draw)
+            .plan(head, ms, log, &self.policy, now(ms), &mut next_id)
     }
 
     fn finish(&mut self, job: &UploadJob) {
-        self.partition.uploaded(job, Ok(uploaded(job)), now(0), 0);
+        self.partition
+            .on_uploaded(job, Ok(uploaded(job)), now(0), 0);
     }
 }
 
@@ -143,20 +144,20 @@ fn unavailable() -> TierError {
 }
 
 #[test]
-fn segments_go_up_in_order_and_share_a_manifest() {
-    let mut bench = Bench::new(None);
+fn segments_are_uploaded_in_order_and_share_a_manifest() {
+    let mut fixture = Fixture::new(None);
     let log = log(0, &[(0, 10), (10, 20), (20, 30)]);
-    let first = uploads(&bench.plan(None, &log, 0));
+    let first = uploads(&fixture.plan(None, &log, 0));
     assert_eq!(ranges(&first), [(0, 10), (10, 20)], "two at once");
-    bench.finish(&first[1]);
-    let actions = bench.plan(None, &log, 1);
+    fixture.finish(&first[1]);
+    let actions = fixture.plan(None, &log, 1);
     assert!(
         writes(&actions).is_empty(),
         "the first upload has not finished"
     );
     assert_eq!(ranges(&uploads(&actions)), [(20, 30)]);
-    bench.finish(&first[0]);
-    let write = writes(&bench.plan(None, &log, 2));
+    fixture.finish(&first[0]);
+    let write = writes(&fixture.plan(None, &log, 2));
     let starts: Vec<u64> = write[0]
         .uploaded
         .iter()
@@ -164,38 +165,38 @@ fn segments_go_up_in_order_and_share_a_manifest() {
         .collect();
     assert_eq!(starts, [0, 10]);
     assert!(
-        writes(&bench.plan(None, &log, 3)).is_empty(),
+        writes(&fixture.plan(None, &log, 3)).is_empty(),
         "one write at a time"
     );
 }
 
 #[test]
-fn what_the_head_holds_is_not_uploaded_again() {
-    let mut bench = Bench::new(Some(head(4, 0, 15)));
+fn offsets_covered_by_the_head_are_not_uploaded_again() {
+    let mut fixture = Fixture::new(Some(head(4, 0, 15)));
     let log = log(0, &[(0, 10), (10, 20)]);
-    let actions = bench.plan(Some(head(4, 0, 15)), &log, 0);
+    let actions = fixture.plan(Some(head(4, 0, 15)), &log, 0);
     let jobs = uploads(&actions);
     assert_eq!(ranges(&jobs), [(15, 20)], "counts from the head's end");
     assert_eq!(jobs[0].base_offset, at(10), "though the object holds more");
 }
 
 #[test]
-fn a_failed_upload_is_tried_again_under_another_id_after_a_pause() {
-    let mut bench = Bench::new(None);
+fn a_failed_upload_is_retried_under_a_new_id_after_a_backoff() {
+    let mut fixture = Fixture::new(None);
     let log = log(0, &[(0, 10), (10, 20)]);
-    let jobs = uploads(&bench.plan(None, &log, 0));
-    bench
+    let jobs = uploads(&fixture.plan(None, &log, 0));
+    fixture
         .partition
-        .uploaded(&jobs[0], Err(unavailable()), now(0), 0);
-    assert!(bench.plan(None, &log, 1).is_empty());
+        .on_uploaded(&jobs[0], Err(unavailable()), now(0), 0);
+    assert!(fixture.plan(None, &log, 1).is_empty());
     // The result of the second upload, which was abandoned together with the first.
-    bench.finish(&jobs[1]);
-    let again = uploads(&bench.plan(None, &log, 1_000));
+    fixture.finish(&jobs[1]);
+    let again = uploads(&fixture.plan(None, &log, 1_000));
     assert_eq!(ranges(&again), [(0, 10), (10, 20)]);
     let ids: HashSet<Uuid> = jobs.iter().chain(&again).map(|job| job.upload).collect();
     assert_eq!(ids.len(), 4);
     assert!(
-        bench
+        fixture
             .partition
             .last_error()
             .unwrap()
@@ -205,102 +206,106 @@ fn a_failed_upload_is_tried_again_under_another_id_after_a_pause() {
 }
 
 #[test]
-fn a_lost_answer_of_the_metadata_is_found_in_its_head() {
-    let mut bench = Bench::new(None);
+fn a_commit_with_a_lost_response_is_recognised_from_the_head() {
+    let mut fixture = Fixture::new(None);
     let log = log(0, &[(0, 10), (10, 20)]);
-    for job in uploads(&bench.plan(None, &log, 0)) {
-        bench.finish(&job);
+    for job in uploads(&fixture.plan(None, &log, 0)) {
+        fixture.finish(&job);
     }
-    let write = writes(&bench.plan(None, &log, 1)).remove(0);
-    let proposal = bench
+    let write = writes(&fixture.plan(None, &log, 1)).remove(0);
+    let proposal = fixture
         .partition
-        .written(&write, Ok(head(1, 0, 20)), now(1), 0);
+        .on_manifest_written(&write, Ok(head(1, 0, 20)), now(1), 0);
     assert_eq!(proposal.unwrap().parent, None);
-    bench.partition.committed(Some("no answer"), now(1), 0);
-    let actions = bench.plan(Some(head(1, 0, 20)), &log, 100_000);
+    fixture
+        .partition
+        .on_commit_result(Some("no answer"), now(1), 0);
+    let actions = fixture.plan(Some(head(1, 0, 20)), &log, 100_000);
     assert!(uploads(&actions).is_empty() && writes(&actions).is_empty());
 }
 
 #[test]
-fn after_a_refusal_nothing_goes_on_behind_a_gap() {
-    let mut bench = Bench::new(None);
+fn after_a_failed_commit_nothing_is_committed_past_the_gap() {
+    let mut fixture = Fixture::new(None);
     let log = log(0, &[(0, 10), (10, 20)]);
-    let jobs = uploads(&bench.plan(None, &log, 0));
-    bench.finish(&jobs[0]);
-    let write = writes(&bench.plan(None, &log, 1)).remove(0);
-    let written = bench
+    let jobs = uploads(&fixture.plan(None, &log, 0));
+    fixture.finish(&jobs[0]);
+    let write = writes(&fixture.plan(None, &log, 1)).remove(0);
+    let written = fixture
         .partition
-        .written(&write, Ok(head(1, 0, 10)), now(1), 0);
+        .on_manifest_written(&write, Ok(head(1, 0, 10)), now(1), 0);
     assert!(written.is_some());
-    bench.partition.committed(Some("no answer"), now(1), 0);
+    fixture
+        .partition
+        .on_commit_result(Some("no answer"), now(1), 0);
     // The second upload was in flight. It cannot be committed until the first is.
-    bench.finish(&jobs[1]);
-    let actions = bench.plan(None, &log, 100_000);
+    fixture.finish(&jobs[1]);
+    let actions = fixture.plan(None, &log, 100_000);
     assert!(writes(&actions).is_empty());
     assert_eq!(ranges(&uploads(&actions)), [(0, 10), (10, 20)]);
 }
 
 #[test]
-fn behind_a_gap_that_nobody_can_read_the_tier_goes_on() {
-    let mut bench = Bench::new(Some(head(4, 0, 10)));
+fn the_tier_skips_a_gap_only_if_it_is_unreadable() {
+    let mut fixture = Fixture::new(Some(head(4, 0, 10)));
     // Tiering was off, and retention has deleted offsets 10 to 30.
     let gap = log(30, &[(30, 40)]);
-    let jobs = uploads(&bench.plan(Some(head(4, 0, 10)), &gap, 0));
+    let jobs = uploads(&fixture.plan(Some(head(4, 0, 10)), &gap, 0));
     assert_eq!(ranges(&jobs), [(30, 40)]);
-    let mut bench = Bench::new(Some(head(4, 0, 10)));
+    let mut fixture = Fixture::new(Some(head(4, 0, 10)));
     let readable = log(20, &[(30, 40)]);
-    assert!(uploads(&bench.plan(Some(head(4, 0, 10)), &readable, 0)).is_empty());
+    assert!(uploads(&fixture.plan(Some(head(4, 0, 10)), &readable, 0)).is_empty());
 }
 
 #[test]
 fn nothing_is_uploaded_while_tiering_is_off_and_the_start_still_moves() {
-    let mut bench = Bench::new(Some(head(4, 0, 10)));
-    bench.policy.tiering = false;
-    let actions = bench.plan(Some(head(4, 0, 10)), &log(5, &[(10, 20)]), 0);
+    let mut fixture = Fixture::new(Some(head(4, 0, 10)));
+    fixture.policy.tiering = false;
+    let actions = fixture.plan(Some(head(4, 0, 10)), &log(5, &[(10, 20)]), 0);
     assert!(uploads(&actions).is_empty());
     assert_eq!(writes(&actions)[0].log_start, at(5));
 }
 
 #[test]
-fn a_sweep_waits_for_the_grace_and_keeps_heads_that_were_replaced_within_it() {
-    let mut bench = Bench::new(Some(head(4, 0, 10)));
-    bench.policy.tiering = false;
+fn garbage_collection_waits_for_the_grace_period_and_keeps_heads_replaced_within_it() {
+    let mut fixture = Fixture::new(Some(head(4, 0, 10)));
+    fixture.policy.tiering = false;
     let log = log(0, &[]);
-    let sweeps = |actions: Vec<Action>| {
+    let gc_job = |actions: Vec<Action>| {
         actions.into_iter().find_map(|action| match action {
-            Action::Sweep(job) => Some(job),
+            Action::CollectGarbage(job) => Some(job),
             _ => None,
         })
     };
-    assert!(sweeps(bench.plan(Some(head(4, 0, 10)), &log, GRACE_MS - 1)).is_none());
+    assert!(gc_job(fixture.plan(Some(head(4, 0, 10)), &log, GRACE_MS - 1)).is_none());
     let moved = Some(head(5, 3, 10));
-    let job = sweeps(bench.plan(moved, &log, GRACE_MS)).unwrap();
+    let job = gc_job(fixture.plan(moved, &log, GRACE_MS)).unwrap();
     assert_eq!(job.keep, [4, 5]);
-    bench
+    fixture
         .partition
-        .swept(&job, Ok(SweepReport::default()), now(GRACE_MS), 0);
-    bench.partition.sweep_at_ms = 0;
-    let job = sweeps(bench.plan(moved, &log, 2 * GRACE_MS)).unwrap();
+        .on_gc_finished(&job, Ok(GcReport::default()), now(GRACE_MS), 0);
+    fixture.partition.gc_at_ms = 0;
+    let job = gc_job(fixture.plan(moved, &log, 2 * GRACE_MS)).unwrap();
     assert_eq!(job.keep, [5]);
 }
 
 #[test]
-fn a_sweep_keeps_the_pages_of_a_manifest_under_way_however_long_it_takes() {
+fn garbage_collection_keeps_the_pages_of_an_in_flight_manifest_indefinitely() {
     let in_progress = |bug| {
-        let mut bench = Bench::new(Some(head(4, 0, 10)));
+        let mut fixture = Fixture::new(Some(head(4, 0, 10)));
         let log = log(0, &[(0, 10), (10, 20)]);
-        let jobs = uploads(&bench.plan(Some(head(4, 0, 10)), &log, 0));
-        bench.finish(&jobs[0]);
+        let jobs = uploads(&fixture.plan(Some(head(4, 0, 10)), &log, 0));
+        fixture.finish(&jobs[0]);
         planted::plant(bug);
-        let write = writes(&bench.plan(Some(head(4, 0, 10)), &log, 1));
+        let write = writes(&fixture.plan(Some(head(4, 0, 10)), &log, 1));
         planted::plant(None);
-        let actions = bench.plan(Some(head(4, 0, 10)), &log, 2 * GRACE_MS);
-        let sweep = actions.into_iter().find_map(|action| match action {
-            Action::Sweep(job) => Some(job),
+        let actions = fixture.plan(Some(head(4, 0, 10)), &log, 2 * GRACE_MS);
+        let gc_job = actions.into_iter().find_map(|action| match action {
+            Action::CollectGarbage(job) => Some(job),
             _ => None,
         });
         let pages: Vec<Uuid> = write[0].pages().collect();
-        (sweep.unwrap().in_progress, pages)
+        (gc_job.unwrap().in_progress, pages)
     };
     let (kept, pages) = in_progress(None);
     assert_eq!(pages.len(), 1);
@@ -311,34 +316,36 @@ fn a_sweep_keeps_the_pages_of_a_manifest_under_way_however_long_it_takes() {
 
 #[test]
 fn a_fenced_partition_does_nothing_more() {
-    let mut bench = Bench::new(None);
+    let mut fixture = Fixture::new(None);
     let log = log(0, &[(0, 10)]);
-    let jobs = uploads(&bench.plan(None, &log, 0));
+    let jobs = uploads(&fixture.plan(None, &log, 0));
     let fenced = TierError::Fenced { by: "x".to_owned() };
-    bench.partition.uploaded(&jobs[0], Err(fenced), now(0), 0);
-    assert!(bench.plan(None, &log, u64::MAX / 2).is_empty());
-    assert!(bench.partition.is_fenced());
+    fixture
+        .partition
+        .on_uploaded(&jobs[0], Err(fenced), now(0), 0);
+    assert!(fixture.plan(None, &log, u64::MAX / 2).is_empty());
+    assert!(fixture.partition.is_fenced());
 }
 
 #[test]
-fn a_sweep_goes_by_the_time_as_of_which_the_head_is_known() {
-    let mut bench = Bench::new(Some(head(1, 0, 10)));
-    let (log, draw) = (log(0, &[]), &mut || Uuid::from_u128(1));
+fn garbage_collection_uses_the_time_at_which_the_head_was_confirmed() {
+    let mut fixture = Fixture::new(Some(head(1, 0, 10)));
+    let (log, next_id) = (log(0, &[]), &mut || Uuid::from_u128(1));
     let mut as_of = |confirmed_ms, ms| {
-        bench.partition = Partition::new(
+        fixture.partition = Partition::new(
             KEY,
             LeaderEpoch(1),
             Some(head(1, 0, 10)),
             now(0),
-            &bench.policy,
+            &fixture.policy,
             0,
         );
-        let (head, policy) = (bench.partition.head(), &bench.policy);
-        let planned = bench
+        let (head, policy) = (fixture.partition.head(), &fixture.policy);
+        let planned = fixture
             .partition
-            .plan(head, confirmed_ms, &log, policy, now(ms), draw);
+            .plan(head, confirmed_ms, &log, policy, now(ms), next_id);
         match planned.as_slice() {
-            [Action::Sweep(job)] => job.as_of_ms,
+            [Action::CollectGarbage(job)] => job.as_of_ms,
             other => panic!("{other:?}"),
         }
     };
@@ -351,39 +358,41 @@ fn a_sweep_goes_by_the_time_as_of_which_the_head_is_known() {
 }
 
 #[test]
-fn pages_of_a_manifest_that_was_given_up_stay_until_there_is_another_head() {
-    let mut bench = Bench::new(Some(head(1, 0, 10)));
+fn pages_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
+    let mut fixture = Fixture::new(Some(head(1, 0, 10)));
     let log = log(0, &[(10, 20)]);
-    let actions = bench.plan(Some(head(1, 0, 10)), &log, 0);
+    let actions = fixture.plan(Some(head(1, 0, 10)), &log, 0);
     let [Action::Upload(upload)] = actions.as_slice() else {
         panic!("{actions:?}");
     };
-    bench.finish(upload);
-    let actions = bench.plan(Some(head(1, 0, 10)), &log, 1);
+    fixture.finish(upload);
+    let actions = fixture.plan(Some(head(1, 0, 10)), &log, 1);
     let [Action::Write(write)] = actions.as_slice() else {
         panic!("{actions:?}");
     };
     let page = write.pages().next().unwrap();
-    bench
+    fixture
         .partition
-        .written(write, Ok(head(2, 0, 20)), now(1), 0)
+        .on_manifest_written(write, Ok(head(2, 0, 20)), now(1), 0)
         .unwrap();
-    bench.partition.committed(Some("no answer"), now(2), 0);
-    let spares = |actions: &[Action]| {
+    fixture
+        .partition
+        .on_commit_result(Some("no answer"), now(2), 0);
+    let keeps_page = |actions: &[Action]| {
         actions.iter().find_map(|action| match action {
-            Action::Sweep(job) => Some(job.in_progress.contains(&page)),
+            Action::CollectGarbage(job) => Some(job.in_progress.contains(&page)),
             _ => None,
         })
     };
     // The command may still be in flight.
     assert_eq!(
-        spares(&bench.plan(Some(head(1, 0, 10)), &log, GRACE_MS)),
+        keeps_page(&fixture.plan(Some(head(1, 0, 10)), &log, GRACE_MS)),
         Some(true)
     );
-    bench.partition.sweep_at_ms = 0;
-    bench.partition.sweeping = false;
+    fixture.partition.gc_at_ms = 0;
+    fixture.partition.gc_running = false;
     assert_eq!(
-        spares(&bench.plan(Some(head(3, 0, 20)), &log, GRACE_MS + 1)),
+        keeps_page(&fixture.plan(Some(head(3, 0, 20)), &log, GRACE_MS + 1)),
         Some(false)
     );
 }

@@ -25,17 +25,17 @@ use futures::channel::oneshot;
 use headwater_log::{Disk, DiskFile, is_full};
 use uuid::Uuid;
 
-use super::{Listed, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind, key};
+use super::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind, key};
 
 /// Age of its last write at which a temporary file is considered abandoned.
-const LEFTOVER_MS: i64 = 60 * 60 * 1000;
+const LEFTOVER_AGE_MS: i64 = 60 * 60 * 1000;
 
 /// An upload is synced after every this many bytes. One large sync would delay the log's syncs on
 /// the same disk.
 const UNSYNCED_BYTES_MAX: u64 = 16 << 20;
 
 /// Maximum attempts to recreate a directory that concurrent deletions remove because it is empty.
-const FOLDER_ATTEMPTS_MAX: u32 = 16;
+const DIRECTORY_ATTEMPTS_MAX: u32 = 16;
 
 /// The errno for "Permission denied". It concerns directory permissions, never missing support for
 /// hard links.
@@ -55,20 +55,20 @@ pub trait FsHost: Send + Sync + 'static {
 type ModifiedMs = dyn Fn(&Path) -> Option<i64> + Send + Sync;
 
 /// A host that runs work on the calling thread, for simulators, tools and tests.
-pub struct Inline {
+pub struct InlineHost {
     modified_ms: Box<ModifiedMs>,
 }
 
-impl Inline {
+impl InlineHost {
     /// Creates a host that gets modification times from `modified_ms`.
-    pub fn new(modified_ms: impl Fn(&Path) -> Option<i64> + Send + Sync + 'static) -> Inline {
-        Inline {
+    pub fn new(modified_ms: impl Fn(&Path) -> Option<i64> + Send + Sync + 'static) -> InlineHost {
+        InlineHost {
             modified_ms: Box::new(modified_ms),
         }
     }
 }
 
-impl FsHost for Inline {
+impl FsHost for InlineHost {
     fn run(&self, work: Box<dyn FnOnce() + Send>) {
         work();
     }
@@ -89,7 +89,7 @@ struct Inner {
     host: Arc<dyn FsHost>,
     /// Prefix of temporary file names, unique to this instance of the store.
     owner: Uuid,
-    temporaries: AtomicU64,
+    temp_file_counter: AtomicU64,
 }
 
 impl FsStore {
@@ -100,7 +100,7 @@ impl FsStore {
             disk,
             host,
             owner,
-            temporaries: AtomicU64::new(0),
+            temp_file_counter: AtomicU64::new(0),
         };
         // A failed cleanup is not fatal: reads must still work on a full or read-only disk.
         if let Err(error) = inner.clear_leftovers() {
@@ -136,7 +136,7 @@ async fn run<T: Send + 'static>(
         drop(done.send(work(&worker)));
     }));
     match result.await {
-        Ok(result) => result.map_err(|error| StoreError::of_disk(action, key, &error)),
+        Ok(result) => result.map_err(|error| StoreError::from_io(action, key, &error)),
         Err(_) => {
             let detail = "the work was dropped: the broker is stopping";
             Err(StoreError::new(
@@ -153,20 +153,20 @@ impl Inner {
     /// Removes the temporary files of crashed processes. Other processes may share the directory,
     /// so this goes by age on the file system's clock.
     fn clear_leftovers(&self) -> io::Result<()> {
-        let folder = Path::new(key::TEMPORARIES);
-        self.disk.create_dir_all(folder)?;
+        let directory = Path::new(key::TEMP_DIR);
+        self.disk.create_dir_all(directory)?;
         self.disk.sync_dir(Path::new(""))?;
         // Create a file to read the file system's clock.
-        let (now, file) = self.temporary()?;
+        let (now, file) = self.create_temporary()?;
         let written = file.write_at(&[b"now"], 0);
-        let cleared = written.and_then(|()| self.clear_older_than(&now, folder));
-        self.remove_if_there(&now).and(cleared)
+        let cleared = written.and_then(|()| self.clear_older_than(&now, directory));
+        self.remove_if_exists(&now).and(cleared)
     }
 
-    fn clear_older_than(&self, now: &Path, folder: &Path) -> io::Result<()> {
+    fn clear_older_than(&self, now: &Path, directory: &Path) -> io::Result<()> {
         let now_ms = self.host.modified_ms(now)?;
-        for (name, is_dir) in self.disk.list(folder)? {
-            let path = folder.join(name);
+        for (name, is_dir) in self.disk.list(directory)? {
+            let path = directory.join(name);
             if is_dir || path == now {
                 continue;
             }
@@ -175,23 +175,23 @@ impl Inner {
                 // The time is unknown, or the file was just removed.
                 _ => continue,
             };
-            if LEFTOVER_MS <= age_ms {
+            if LEFTOVER_AGE_MS <= age_ms {
                 tracing::info!(file = %path.display(), age_ms, "removing a leftover temporary file");
-                self.remove_if_there(&path)?;
+                self.remove_if_exists(&path)?;
             }
         }
         Ok(())
     }
 
     /// Creates a temporary file for a new object.
-    fn temporary(&self) -> io::Result<(PathBuf, Arc<dyn DiskFile>)> {
-        let number = self.temporaries.fetch_add(1, Ordering::Relaxed);
-        let folder = Path::new(key::TEMPORARIES);
-        let path = folder.join(format!("{}-{number}", self.owner));
+    fn create_temporary(&self) -> io::Result<(PathBuf, Arc<dyn DiskFile>)> {
+        let number = self.temp_file_counter.fetch_add(1, Ordering::Relaxed);
+        let directory = Path::new(key::TEMP_DIR);
+        let path = directory.join(format!("{}-{number}", self.owner));
         let file = match self.disk.open(&path, true) {
             // The directory could not be created when the store was opened.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                self.disk.create_dir_all(folder)?;
+                self.disk.create_dir_all(directory)?;
                 self.disk.open(&path, true)?
             }
             opened => opened?,
@@ -205,27 +205,29 @@ impl Inner {
         let published = self.link(temporary, path).and_then(|()| {
             path.ancestors()
                 .skip(1)
-                .try_for_each(|folder| self.disk.sync_dir(folder))
+                .try_for_each(|directory| self.disk.sync_dir(directory))
         });
         // The object is valid regardless. A leftover is removed when the store is next opened.
-        if let Err(error) = self.remove_if_there(temporary) {
+        if let Err(error) = self.remove_if_exists(temporary) {
             tracing::debug!(file = %temporary.display(), %error, "cannot remove a temporary file");
         }
         published
     }
 
     fn link(&self, temporary: &Path, path: &Path) -> io::Result<()> {
-        let folder = path.parent().unwrap_or(Path::new(""));
+        let directory = path.parent().unwrap_or(Path::new(""));
         let mut attempts = 0;
         loop {
-            self.disk.create_dir_all(folder).map_err(not_a_folder)?;
+            self.disk
+                .create_dir_all(directory)
+                .map_err(map_directory_error)?;
             attempts += 1;
             match self.disk.link(temporary, path) {
                 Err(error)
                     if error.kind() == io::ErrorKind::NotFound
-                        && attempts < FOLDER_ATTEMPTS_MAX
+                        && attempts < DIRECTORY_ATTEMPTS_MAX
                         && self.disk.exists(temporary)? => {}
-                linked => return linked.map_err(no_hard_links),
+                linked => return linked.map_err(map_link_error),
             }
         }
     }
@@ -235,12 +237,12 @@ impl Inner {
         if self.disk.exists(Path::new(key)).unwrap_or(false) {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
-        let (temporary, file) = self.temporary()?;
+        let (temporary, file) = self.create_temporary()?;
         let written = file.write_at(&[bytes], 0).and_then(|()| file.sync());
         match written {
             Ok(()) => self.publish(&temporary, key),
             Err(error) => {
-                drop(self.remove_if_there(&temporary));
+                drop(self.remove_if_exists(&temporary));
                 Err(error)
             }
         }
@@ -268,25 +270,25 @@ impl Inner {
             Err(error) if is_absent(&error) => return Ok(()),
             Err(error) => return Err(error),
         }
-        let folders = path.ancestors().skip(1);
-        for (above, folder) in folders.enumerate() {
-            if above == 0 {
+        let directories = path.ancestors().skip(1);
+        for (depth, directory) in directories.enumerate() {
+            if depth == 0 {
                 // Make the deletion durable. Another process may have removed the directory by now.
-                match self.disk.sync_dir(folder) {
+                match self.disk.sync_dir(directory) {
                     Err(error) if !is_absent(&error) => return Err(error),
                     _ => {}
                 }
             }
             // This usually fails because the directory is not empty. An empty directory restored by
             // power loss is harmless.
-            if folder == Path::new("") || self.disk.remove_dir(folder).is_err() {
+            if directory == Path::new("") || self.disk.remove_dir(directory).is_err() {
                 break;
             }
         }
         Ok(())
     }
 
-    fn remove_if_there(&self, path: &Path) -> io::Result<()> {
+    fn remove_if_exists(&self, path: &Path) -> io::Result<()> {
         match self.disk.remove_file(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -298,14 +300,14 @@ impl Inner {
 impl Store for FsStore {
     async fn create(&self, key: &str) -> Result<Box<dyn ObjectWriter>, StoreError> {
         key::check("create", key)?;
-        let (path, file) = self.run("create", key, Inner::temporary).await?;
+        let (path, file) = self.run("create", key, Inner::create_temporary).await?;
         Ok(Box::new(FsWriter {
             inner: self.inner.clone(),
             key: key.to_owned(),
             file,
             length: 0,
             unsynced_bytes: 0,
-            leftover: Leftover {
+            temp_file: TempFile {
                 inner: self.inner.clone(),
                 path: Some(path),
             },
@@ -340,7 +342,7 @@ impl Store for FsStore {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<Listed>, StoreError> {
+    ) -> Result<Vec<ListedObject>, StoreError> {
         let (wanted, after) = (prefix.to_owned(), after.map(str::to_owned));
         self.run("list", prefix, move |inner| {
             inner.list(&wanted, after.as_deref(), limit)
@@ -363,20 +365,20 @@ struct FsWriter {
     file: Arc<dyn DiskFile>,
     length: u64,
     unsynced_bytes: u64,
-    leftover: Leftover,
+    temp_file: TempFile,
 }
 
 /// The temporary file of an object, removed when this is dropped.
-struct Leftover {
+struct TempFile {
     inner: Arc<Inner>,
     path: Option<PathBuf>,
 }
 
-impl Drop for Leftover {
+impl Drop for TempFile {
     fn drop(&mut self) {
         if let Some(path) = self.path.take() {
             let inner = self.inner.clone();
-            let remove = move || drop(inner.remove_if_there(&path));
+            let remove = move || drop(inner.remove_if_exists(&path));
             self.inner.host.run(Box::new(remove));
         }
     }
@@ -398,11 +400,12 @@ impl ObjectWriter for FsWriter {
     }
 
     async fn close(mut self: Box<Self>) -> Result<(), StoreError> {
-        let (file, key, mut leftover) = (self.file.clone(), self.key.clone(), self.leftover.take());
+        let (file, key, mut temp_file) =
+            (self.file.clone(), self.key.clone(), self.temp_file.take());
         let close = move |inner: &Inner| {
             file.sync()?;
             // From here on, `publish` removes the temporary file.
-            let Some(temporary) = leftover.path.take() else {
+            let Some(temporary) = temp_file.path.take() else {
                 return Err(io::ErrorKind::NotFound.into());
             };
             inner.publish(&temporary, &key)
@@ -413,9 +416,9 @@ impl ObjectWriter for FsWriter {
     async fn abort(self: Box<Self>) {}
 }
 
-impl Leftover {
-    fn take(&mut self) -> Leftover {
-        Leftover {
+impl TempFile {
+    fn take(&mut self) -> TempFile {
+        TempFile {
             inner: self.inner.clone(),
             path: self.path.take(),
         }
@@ -432,12 +435,12 @@ fn is_absent(error: &io::Error) -> bool {
 /// Maps a link error to `Unsupported` if the file system has no hard links, which it reports as
 /// "not permitted". A directory without write permission gives `EACCES` instead, which may be
 /// transient.
-fn no_hard_links(error: io::Error) -> io::Error {
-    let is_meant = match error.kind() {
+fn map_link_error(error: io::Error) -> io::Error {
+    let lacks_hard_links = match error.kind() {
         io::ErrorKind::PermissionDenied => error.raw_os_error() != Some(EACCES),
         kind => kind == io::ErrorKind::Unsupported,
     };
-    match is_meant {
+    match lacks_hard_links {
         true => io::Error::new(
             io::ErrorKind::Unsupported,
             format!(
@@ -452,7 +455,7 @@ fn no_hard_links(error: io::Error) -> io::Error {
 
 /// Maps the error for an object that has a needed directory's name, so that it does not look like a
 /// taken key.
-fn not_a_folder(error: io::Error) -> io::Error {
+fn map_directory_error(error: io::Error) -> io::Error {
     match error.kind() {
         io::ErrorKind::AlreadyExists | io::ErrorKind::NotADirectory => io::Error::new(
             io::ErrorKind::InvalidInput,
@@ -464,7 +467,7 @@ fn not_a_folder(error: io::Error) -> io::Error {
 
 impl StoreError {
     /// Converts an I/O error on an object in a directory.
-    pub fn of_disk(action: &'static str, key: &str, error: &io::Error) -> StoreError {
+    pub fn from_io(action: &'static str, key: &str, error: &io::Error) -> StoreError {
         let kind = match error.kind() {
             io::ErrorKind::NotFound
             | io::ErrorKind::NotADirectory

@@ -9,18 +9,18 @@ const KEY_BYTES_MAX: usize = 767;
 const NAME_BYTES_MAX: usize = 255;
 
 /// The directory in which a file store writes objects before they are linked to their keys.
-pub(super) const TEMPORARIES: &str = "tmp";
+pub(super) const TEMP_DIR: &str = "tmp";
 
 /// Rejects a key that a store might interpret differently, such as `a//b`, `../a` or a name of more
 /// than 255 bytes.
 pub(super) fn check(action: &'static str, key: &str) -> Result<(), StoreError> {
     let mut names = key.split('/');
-    if key.len() <= KEY_BYTES_MAX && names.all(is_name) && first(key) != TEMPORARIES {
+    if key.len() <= KEY_BYTES_MAX && names.all(is_name) && first(key) != TEMP_DIR {
         return Ok(());
     }
     let detail = format!(
         "not a key: write up to {KEY_BYTES_MAX} bytes of names joined by '/', none of them empty, '.' or '..', each of \
-         at most {NAME_BYTES_MAX} letters, digits, '-', '_' and '.', the first not '{TEMPORARIES}'"
+         at most {NAME_BYTES_MAX} letters, digits, '-', '_' and '.', the first not '{TEMP_DIR}'"
     );
     Err(StoreError::new(
         StoreErrorKind::Unsupported,

@@ -6,15 +6,15 @@ mod key;
 mod object;
 pub mod suite;
 
-pub use fs::{FsHost, FsStore, Inline};
-pub use object::{ObjectStore, Verdict, WriteOptions};
+pub use fs::{FsHost, FsStore, InlineHost};
+pub use object::{ObjectStore, StoreFault, WriteOptions};
 
 use std::ops::Range;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 
-use crate::limits::LIST_PAGE;
+use crate::limits::LIST_PAGE_SIZE;
 
 /// An object store. It has no retries or timeouts: the shell adds those, or the caller retries
 /// later.
@@ -46,7 +46,7 @@ pub trait Store: Send + Sync + 'static {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<Listed>, StoreError>;
+    ) -> Result<Vec<ListedObject>, StoreError>;
 
     /// Returns the sorted names directly under `prefix` that contain objects. `prefix` must be
     /// empty or end with a slash. A store with real directories may also return empty ones.
@@ -96,7 +96,7 @@ pub struct ObjectMeta {
 
 /// An entry of a listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Listed {
+pub struct ListedObject {
     pub key: String,
     pub meta: ObjectMeta,
 }
@@ -131,13 +131,13 @@ impl StoreError {
     }
 
     /// Returns whether a retry may succeed without an operator's action.
-    pub fn is_passing(&self) -> bool {
+    pub fn is_transient(&self) -> bool {
         use StoreErrorKind::{Full, Throttled, Unavailable};
         matches!(self.kind, Throttled | Unavailable | Full)
     }
 
     /// Returns whether the store is unusable until an operator changes it or its URL.
-    pub fn is_lasting(&self) -> bool {
+    pub fn is_permanent(&self) -> bool {
         use StoreErrorKind::{NoStore, Unsupported};
         matches!(self.kind, NoStore | Unsupported)
     }
@@ -188,9 +188,9 @@ pub(crate) async fn list_all(store: &dyn Store, prefix: &str) -> Result<Vec<Stri
     let mut keys: Vec<String> = Vec::new();
     loop {
         let listed = store
-            .list(prefix, keys.last().map(String::as_str), LIST_PAGE)
+            .list(prefix, keys.last().map(String::as_str), LIST_PAGE_SIZE)
             .await?;
-        let more = listed.len() >= LIST_PAGE;
+        let more = listed.len() >= LIST_PAGE_SIZE;
         keys.extend(listed.into_iter().map(|listed| listed.key));
         if !more {
             return Ok(keys);

@@ -13,9 +13,9 @@ use futures::TryStreamExt as _;
 use opendal::options;
 use opendal::{ErrorKind, Lister, Metadata, Operator};
 
-use listings::{Listing, Listings};
+use listings::{Listing, ListingCache};
 
-use super::{Listed, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind, key};
+use super::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind, key};
 
 /// opendal's name for Azure Blob Storage.
 const AZBLOB: &str = "azblob";
@@ -39,36 +39,42 @@ pub struct WriteOptions {
 /// attaches it as the source of opendal's error.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
-pub struct Verdict {
+pub struct StoreFault {
     pub kind: StoreErrorKind,
     /// The store's message. Never contains a credential.
-    pub said: String,
+    pub message: String,
 }
 
 /// An object store accessed through opendal.
 pub struct ObjectStore {
     operator: Operator,
     options: WriteOptions,
-    listings: Listings,
+    listings: ListingCache,
 }
 
 impl ObjectStore {
     /// Wraps an operator that already has its layers. Fails with [`StoreErrorKind::Unsupported`] if
     /// the store lacks what the tier needs: conditional writes, and ordered recursive listings.
     pub fn new(operator: Operator, options: WriteOptions) -> Result<ObjectStore, StoreError> {
-        let can = operator.info().capability();
+        let capability = operator.info().capability();
         let missing = [
             (
-                can.write_with_if_not_exists,
+                capability.write_with_if_not_exists,
                 "put an object only if its key is free",
             ),
-            (can.list_with_recursive, "list in the order of the keys"),
-            (can.read && can.stat && can.delete, "read and delete"),
+            (
+                capability.list_with_recursive,
+                "list in the order of the keys",
+            ),
+            (
+                capability.read && capability.stat && capability.delete,
+                "read and delete",
+            ),
         ];
-        for (has, what) in missing {
-            if !has {
+        for (is_supported, feature) in missing {
+            if !is_supported {
                 let detail = format!(
-                    "the store cannot {what}, so two brokers could overwrite each other's work: \
+                    "the store cannot {feature}, so two brokers could overwrite each other's work: \
                      use another kind of store"
                 );
                 let scheme = operator.info().scheme();
@@ -83,7 +89,7 @@ impl ObjectStore {
         Ok(ObjectStore {
             operator,
             options,
-            listings: Listings::default(),
+            listings: ListingCache::default(),
         })
     }
 
@@ -93,19 +99,19 @@ impl ObjectStore {
         after: Option<&str>,
         limit: usize,
     ) -> opendal::Result<Lister> {
-        let can_start = self.operator.info().capability().list_with_start_after;
-        if !can_start && let Some(lister) = self.listings.take(prefix, after) {
+        let supports_start_after = self.operator.info().capability().list_with_start_after;
+        if !supports_start_after && let Some(lister) = self.listings.take(prefix, after) {
             return Ok(lister);
         }
         let limit = match after {
             // The store returns all earlier keys first, so use full pages.
-            Some(_) if !can_start => PAGE_OBJECTS_MAX,
+            Some(_) if !supports_start_after => PAGE_OBJECTS_MAX,
             _ => limit.clamp(1, PAGE_OBJECTS_MAX),
         };
         let options = options::ListOptions {
             recursive: true,
             limit: Some(limit),
-            start_after: after.filter(|_| can_start).map(str::to_owned),
+            start_after: after.filter(|_| supports_start_after).map(str::to_owned),
             ..Default::default()
         };
         self.operator.lister_options(prefix, options).await
@@ -134,9 +140,9 @@ impl ObjectStore {
 impl Store for ObjectStore {
     async fn create(&self, key: &str) -> Result<Box<dyn ObjectWriter>, StoreError> {
         key::check("create", key)?;
-        let can_multi = self.operator.info().capability().write_can_multi;
-        if !can_multi {
-            return Ok(Box::new(WholeWriter {
+        let supports_multipart = self.operator.info().capability().write_can_multi;
+        if !supports_multipart {
+            return Ok(Box::new(BufferedWriter {
                 operator: self.operator.clone(),
                 key: key.to_owned(),
                 bytes: Vec::new(),
@@ -153,8 +159,8 @@ impl Store for ObjectStore {
             .operator
             .writer_options(key, options)
             .await
-            .map_err(|error| told("create", key, &error))?;
-        Ok(Box::new(PartsWriter {
+            .map_err(|error| to_store_error("create", key, &error))?;
+        Ok(Box::new(MultipartWriter {
             writer,
             key: key.to_owned(),
         }))
@@ -167,7 +173,8 @@ impl Store for ObjectStore {
             ..Default::default()
         };
         let put = self.operator.write_options(key, bytes, options).await;
-        put.map(drop).map_err(|error| told("put", key, &error))
+        put.map(drop)
+            .map_err(|error| to_store_error("put", key, &error))
     }
 
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
@@ -179,19 +186,19 @@ impl Store for ObjectStore {
             Ok(bytes) => return Ok(bytes),
             Err(error) => error,
         };
-        if !may_be_short(&error) {
-            return Err(told("read", key, &error));
+        if !may_be_past_end(&error) {
+            return Err(to_store_error("read", key, &error));
         }
         let size_bytes = self.stat(key).await?.size_bytes;
         if range.end <= size_bytes {
-            return Err(told("read", key, &error));
+            return Err(to_store_error("read", key, &error));
         }
         if size_bytes <= range.start {
             return Ok(Bytes::new());
         }
         self.try_read(key, range.start..size_bytes)
             .await
-            .map_err(|error| told("read", key, &error))
+            .map_err(|error| to_store_error("read", key, &error))
     }
 
     async fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {
@@ -199,7 +206,7 @@ impl Store for ObjectStore {
         let found = self.operator.stat(key).await;
         found
             .map(|metadata| meta(&metadata))
-            .map_err(|error| told("stat", key, &error))
+            .map_err(|error| to_store_error("stat", key, &error))
     }
 
     async fn list(
@@ -207,13 +214,13 @@ impl Store for ObjectStore {
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<Listed>, StoreError> {
-        let failed = |error: opendal::Error| told("list", prefix, &error);
+    ) -> Result<Vec<ListedObject>, StoreError> {
+        let list_error = |error: opendal::Error| to_store_error("list", prefix, &error);
         let lister = self.lister(prefix, after, limit).await;
-        let mut lister = lister.map_err(failed)?;
+        let mut lister = lister.map_err(list_error)?;
         let mut listed = Vec::new();
         while listed.len() < limit
-            && let Some(entry) = lister.try_next().await.map_err(failed)?
+            && let Some(entry) = lister.try_next().await.map_err(list_error)?
         {
             // A store without directories may list the directory placeholders of other programs.
             if !self.is_object(entry.metadata()) || !entry.path().starts_with(prefix) {
@@ -223,7 +230,7 @@ impl Store for ObjectStore {
             if after.is_some_and(|after| entry.path() <= after) {
                 continue;
             }
-            listed.push(Listed {
+            listed.push(ListedObject {
                 key: entry.path().to_owned(),
                 meta: meta(entry.metadata()),
             });
@@ -232,7 +239,7 @@ impl Store for ObjectStore {
             && listed.len() == limit
             && let Some(last) = listed.last()
         {
-            self.listings.keep(Listing {
+            self.listings.insert(Listing {
                 prefix: prefix.to_owned(),
                 last: last.key.clone(),
                 lister,
@@ -242,11 +249,11 @@ impl Store for ObjectStore {
     }
 
     async fn folders(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
-        let failed = |error: opendal::Error| told("list", prefix, &error);
+        let list_error = |error: opendal::Error| to_store_error("list", prefix, &error);
         let lister = self.operator.lister(prefix).await;
-        let mut lister = lister.map_err(failed)?;
+        let mut lister = lister.map_err(list_error)?;
         let mut names = Vec::new();
-        while let Some(entry) = lister.try_next().await.map_err(failed)? {
+        while let Some(entry) = lister.try_next().await.map_err(list_error)? {
             let name = entry.path().strip_prefix(prefix);
             let name = name.and_then(|name| name.strip_suffix('/'));
             names.extend(name.filter(|name| !name.is_empty()).map(str::to_owned));
@@ -258,23 +265,25 @@ impl Store for ObjectStore {
     async fn delete(&self, key: &str) -> Result<(), StoreError> {
         key::check("delete", key)?;
         match self.operator.delete(key).await {
-            Err(error) if error.kind() != ErrorKind::NotFound => Err(told("delete", key, &error)),
+            Err(error) if error.kind() != ErrorKind::NotFound => {
+                Err(to_store_error("delete", key, &error))
+            }
             _ => Ok(()),
         }
     }
 }
 
 /// Uploads an object in parts.
-struct PartsWriter {
+struct MultipartWriter {
     writer: opendal::Writer,
     key: String,
 }
 
 #[async_trait]
-impl ObjectWriter for PartsWriter {
+impl ObjectWriter for MultipartWriter {
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError> {
         let written = self.writer.write(bytes).await;
-        written.map_err(|error| of_upload("write", &self.key, &error))
+        written.map_err(|error| upload_error("write", &self.key, &error))
     }
 
     async fn close(mut self: Box<Self>) -> Result<(), StoreError> {
@@ -284,7 +293,7 @@ impl ObjectWriter for PartsWriter {
                 // Uploaded parts cost money until they are aborted. If the object was completed
                 // after all, nothing references it.
                 let _ = self.writer.abort().await;
-                Err(of_upload("close", &self.key, &error))
+                Err(upload_error("close", &self.key, &error))
             }
         }
     }
@@ -302,24 +311,24 @@ impl ObjectWriter for PartsWriter {
 
 /// Converts a multipart upload error. `NotFound` means that an earlier request, whose response was
 /// lost, already ended the upload.
-fn of_upload(action: &'static str, key: &str, error: &opendal::Error) -> StoreError {
-    let mut told = told(action, key, error);
-    if told.kind == StoreErrorKind::NotFound {
-        told.kind = StoreErrorKind::Unavailable;
+fn upload_error(action: &'static str, key: &str, error: &opendal::Error) -> StoreError {
+    let mut store_error = to_store_error(action, key, error);
+    if store_error.kind == StoreErrorKind::NotFound {
+        store_error.kind = StoreErrorKind::Unavailable;
     }
-    told
+    store_error
 }
 
 /// A writer for stores without multipart uploads. That is only the memory store, so buffering costs
 /// nothing.
-struct WholeWriter {
+struct BufferedWriter {
     operator: Operator,
     key: String,
     bytes: Vec<Bytes>,
 }
 
 #[async_trait]
-impl ObjectWriter for WholeWriter {
+impl ObjectWriter for BufferedWriter {
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError> {
         // opendal 0.59.5 loops forever when reading a buffer that has an empty piece.
         if !bytes.is_empty() {
@@ -331,7 +340,7 @@ impl ObjectWriter for WholeWriter {
     async fn close(self: Box<Self>) -> Result<(), StoreError> {
         let put = self.operator.write(&self.key, self.bytes).await;
         put.map(drop)
-            .map_err(|error| told("close", &self.key, &error))
+            .map_err(|error| to_store_error("close", &self.key, &error))
     }
 
     async fn abort(self: Box<Self>) {}
@@ -341,14 +350,14 @@ impl ObjectWriter for WholeWriter {
 /// caller then checks against its length. opendal has no error kind for a short read, nor for an
 /// invalid range on Azure and Google, so this matches the message text; the suite tests it. The
 /// last pattern is for Azurite's empty responses.
-fn may_be_short(error: &opendal::Error) -> bool {
-    let words = [
+fn may_be_past_end(error: &opendal::Error) -> bool {
+    let patterns = [
         "reader got too little data",
         "InvalidRange",
         "end is less than start",
     ];
     error.kind() == ErrorKind::RangeNotSatisfied
-        || words
+        || patterns
             .iter()
             .any(|pattern| error.message().contains(pattern))
 }
@@ -362,10 +371,14 @@ fn meta(metadata: &Metadata) -> ObjectMeta {
     }
 }
 
-fn told(action: &'static str, key: &str, error: &opendal::Error) -> StoreError {
-    let verdict = error.source().and_then(|source| source.downcast_ref());
-    if let Some(Verdict { kind, said }) = verdict {
-        return StoreError::new(*kind, action, key, shortened(said.clone()));
+fn to_store_error(action: &'static str, key: &str, error: &opendal::Error) -> StoreError {
+    let fault = error.source().and_then(|source| source.downcast_ref());
+    if let Some(StoreFault {
+        kind,
+        message: fault_message,
+    }) = fault
+    {
+        return StoreError::new(*kind, action, key, truncate_detail(fault_message.clone()));
     }
     let kind = match error.kind() {
         ErrorKind::NotFound => StoreErrorKind::NotFound,
@@ -394,10 +407,10 @@ fn detail(error: &opendal::Error) -> String {
         detail = format!("{detail}: {cause}");
         source = cause.source();
     }
-    shortened(detail)
+    truncate_detail(detail)
 }
 
-fn shortened(mut text: String) -> String {
+fn truncate_detail(mut text: String) -> String {
     if DETAIL_BYTES_MAX < text.len() {
         text.truncate(text.floor_char_boundary(DETAIL_BYTES_MAX));
         text.push('…');

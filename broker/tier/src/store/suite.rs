@@ -17,19 +17,19 @@ use super::{ObjectMeta, Store, StoreError, StoreErrorKind};
 pub async fn run(make: impl AsyncFn() -> Arc<dyn Store>) {
     an_object_is_read_as_it_was_written(&*make().await).await;
     an_object_of_many_parts_is_read_as_it_was_written(&*make().await).await;
-    nothing_shows_before_an_object_is_closed(&*make().await).await;
-    what_was_given_up_never_shows(&*make().await).await;
+    an_object_is_invisible_until_closed(&*make().await).await;
+    an_aborted_object_is_never_visible(&*make().await).await;
     a_read_is_short_only_at_the_end(&*make().await).await;
     an_empty_object_is_an_object(&*make().await).await;
     a_key_is_taken_only_once(&*make().await).await;
-    of_many_who_want_a_key_one_gets_it(&*make().await).await;
-    what_is_absent_is_not_found(&*make().await).await;
+    exactly_one_concurrent_put_wins(&*make().await).await;
+    a_missing_object_is_not_found(&*make().await).await;
     a_deleted_object_is_gone_and_its_neighbours_are_not(&*make().await).await;
-    a_listing_is_in_the_order_of_the_keys(&*make().await).await;
-    a_prefix_need_not_be_a_folder(&*make().await).await;
-    pages_of_a_listing_tell_each_object_once(&*make().await).await;
-    folders_are_told_by_their_names(&*make().await).await;
-    what_is_no_key_is_refused(&*make().await).await;
+    a_listing_is_in_key_order(&*make().await).await;
+    a_prefix_need_not_be_a_directory(&*make().await).await;
+    a_paged_listing_returns_each_object_once(&*make().await).await;
+    directories_are_listed_by_name(&*make().await).await;
+    an_invalid_key_is_rejected(&*make().await).await;
 }
 
 fn kind<T>(result: Result<T, StoreError>) -> Option<StoreErrorKind> {
@@ -90,7 +90,7 @@ async fn an_object_of_many_parts_is_read_as_it_was_written(store: &dyn Store) {
     assert!(middle == bytes[5_000_000..6_000_000]);
 }
 
-async fn nothing_shows_before_an_object_is_closed(store: &dyn Store) {
+async fn an_object_is_invisible_until_closed(store: &dyn Store) {
     let mut writer = store.create("a/slow").await.unwrap();
     writer.write(pattern(6 << 20)).await.unwrap();
     assert_eq!(
@@ -102,7 +102,7 @@ async fn nothing_shows_before_an_object_is_closed(store: &dyn Store) {
     assert_eq!(keys(store, "", None, 10).await, ["a/slow"]);
 }
 
-async fn what_was_given_up_never_shows(store: &dyn Store) {
+async fn an_aborted_object_is_never_visible(store: &dyn Store) {
     let mut writer = store.create("a/aborted").await.unwrap();
     writer.write(pattern(6 << 20)).await.unwrap();
     writer.abort().await;
@@ -154,23 +154,23 @@ async fn a_key_is_taken_only_once(store: &dyn Store) {
     let second = Bytes::from_static(b"the second");
     store.put_if_absent("a/b/1", first.clone()).await.unwrap();
     for _ in 0..2 {
-        let refused = store.put_if_absent("a/b/1", second.clone()).await;
-        assert_eq!(kind(refused), Some(StoreErrorKind::Exists));
+        let rejected = store.put_if_absent("a/b/1", second.clone()).await;
+        assert_eq!(kind(rejected), Some(StoreErrorKind::Exists));
     }
     assert_eq!(store.read("a/b/1", 0..100).await.unwrap(), first);
 
     let mut writer = store.create("a/b/2").await.unwrap();
     writer.write(first.clone()).await.unwrap();
     writer.close().await.unwrap();
-    let refused = store.put_if_absent("a/b/2", second.clone()).await;
-    assert_eq!(kind(refused), Some(StoreErrorKind::Exists));
+    let rejected = store.put_if_absent("a/b/2", second.clone()).await;
+    assert_eq!(kind(rejected), Some(StoreErrorKind::Exists));
 
     store.delete("a/b/1").await.unwrap();
     store.put_if_absent("a/b/1", second.clone()).await.unwrap();
     assert_eq!(store.read("a/b/1", 0..100).await.unwrap(), second);
 }
 
-async fn of_many_who_want_a_key_one_gets_it(store: &dyn Store) {
+async fn exactly_one_concurrent_put_wins(store: &dyn Store) {
     let bytes: Vec<Bytes> = (0..8).map(|n| Bytes::from(format!("I am {n}"))).collect();
     let puts = bytes
         .iter()
@@ -181,14 +181,14 @@ async fn of_many_who_want_a_key_one_gets_it(store: &dyn Store) {
         match result {
             Ok(()) => assert!(winner.replace(bytes).is_none(), "two got the key"),
             // The store may also ask the losers to retry.
-            Err(error) => assert!(error.kind == StoreErrorKind::Exists || error.is_passing()),
+            Err(error) => assert!(error.kind == StoreErrorKind::Exists || error.is_transient()),
         }
     }
     let read = store.read("m/1", 0..100).await.unwrap();
     assert_eq!(Some(read), winner);
 }
 
-async fn what_is_absent_is_not_found(store: &dyn Store) {
+async fn a_missing_object_is_not_found(store: &dyn Store) {
     put(store, "a/b/c").await;
     for key in ["absent", "a/absent", "no/folder", "a/b", "a"] {
         let not_found = Some(StoreErrorKind::NotFound);
@@ -230,7 +230,7 @@ const IN_ORDER: [&str; 9] = [
     "b/1/2/3/4",
 ];
 
-async fn a_listing_is_in_the_order_of_the_keys(store: &dyn Store) {
+async fn a_listing_is_in_key_order(store: &dyn Store) {
     for key in IN_ORDER.iter().rev() {
         put(store, key).await;
     }
@@ -250,7 +250,7 @@ async fn a_listing_is_in_the_order_of_the_keys(store: &dyn Store) {
     }
 }
 
-async fn a_prefix_need_not_be_a_folder(store: &dyn Store) {
+async fn a_prefix_need_not_be_a_directory(store: &dyn Store) {
     for key in IN_ORDER {
         put(store, key).await;
     }
@@ -277,7 +277,7 @@ async fn a_prefix_need_not_be_a_folder(store: &dyn Store) {
     assert_eq!(keys(store, "b/", Some("a"), 10).await, ["b/1/2/3/4"]);
 }
 
-async fn pages_of_a_listing_tell_each_object_once(store: &dyn Store) {
+async fn a_paged_listing_returns_each_object_once(store: &dyn Store) {
     let all: Vec<String> = (0..25).map(|n| format!("p/{:02}/{n}", n % 3)).collect();
     for key in &all {
         put(store, key).await;
@@ -297,7 +297,7 @@ async fn pages_of_a_listing_tell_each_object_once(store: &dyn Store) {
     }
 }
 
-async fn folders_are_told_by_their_names(store: &dyn Store) {
+async fn directories_are_listed_by_name(store: &dyn Store) {
     assert_eq!(store.folders("").await.unwrap(), Vec::<String>::new());
     for key in IN_ORDER {
         put(store, key).await;
@@ -308,7 +308,7 @@ async fn folders_are_told_by_their_names(store: &dyn Store) {
     assert_eq!(store.folders("a-b/").await.unwrap(), Vec::<String>::new());
 }
 
-async fn what_is_no_key_is_refused(store: &dyn Store) {
+async fn an_invalid_key_is_rejected(store: &dyn Store) {
     let long = "n".repeat(256);
     for key in [
         "", "/", "/a", "a/", "a//b", ".", "..", "../a", "a/../b", "a/./b", "a\\b", "a b", "ä",

@@ -1,12 +1,12 @@
 //! Tests of the tier against a fault-free store: round trips, and containment of corruption.
 
-mod bench;
 mod damage;
+mod fixture;
+mod gc;
 mod hold;
 mod owner;
 mod read;
-mod retain;
-mod sweep;
+mod retention;
 mod topic_objects;
-mod unset_times;
+mod unset_timestamps;
 mod write;

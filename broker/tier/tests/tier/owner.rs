@@ -4,17 +4,20 @@
 use headwater_log::frame;
 use headwater_log::planted::{self, Bug};
 use headwater_tier::limits::{CONFIRMED_AGE_MS_MAX, FENCE_AGE_MS_MAX, OWNERS_KEPT};
-use headwater_tier::{FenceWatch, Members, Owner, SweepReport, TierError, keys};
+use headwater_tier::{FenceWatch, GcReport, Members, Owner, TierError, keys};
 use uuid::Uuid;
 
-use crate::bench::{Bench, CLUSTER, block_on};
-use crate::sweep::GRACE_MS;
+use crate::fixture::{CLUSTER, Fixture, block_on};
+use crate::gc::GRACE_MS;
 
-impl Bench {
-    fn sweep_as(&mut self, watch: &FenceWatch, head: u64) -> Result<SweepReport, TierError> {
-        let job = self.sweep_job(&[head], &[]);
+impl Fixture {
+    fn collect_garbage_as(&mut self, watch: &FenceWatch, head: u64) -> Result<GcReport, TierError> {
+        let job = self.gc_job(&[head], &[]);
         let store = self.store.clone();
-        block_on(self.tier.sweep(&job, watch, &move || store.now_ms()))
+        block_on(
+            self.tier
+                .collect_garbage(&job, watch, &move || store.now_ms()),
+        )
     }
 
     fn owners(&self) -> Vec<String> {
@@ -30,29 +33,29 @@ fn is_superseded<T>(result: &Result<T, TierError>) -> bool {
 
 /// Returns the watch and head number of a process that keeps running after a successor has taken
 /// over and committed a segment.
-fn beside_a_successor(successor_epoch: u64) -> (Bench, FenceWatch, u64) {
-    let mut bench = Bench::new();
-    let watch = bench.watch_of(5).unwrap();
-    bench.fill(1, 1);
-    let head = bench.head.unwrap().number;
-    block_on(watch.check(&bench.tier, bench.store.now_ms())).unwrap();
-    bench.watch_of(successor_epoch).unwrap();
-    let uploaded = bench.upload(10);
-    bench.commit(vec![uploaded], 0);
-    (bench, watch, head)
+fn superseded_process(successor_epoch: u64) -> (Fixture, FenceWatch, u64) {
+    let mut fixture = Fixture::new();
+    let watch = fixture.watch_with_epoch(5).unwrap();
+    fixture.fill(1, 1);
+    let head = fixture.head.unwrap().number;
+    block_on(watch.check(&fixture.tier, fixture.store.now_ms())).unwrap();
+    fixture.watch_with_epoch(successor_epoch).unwrap();
+    let uploaded = fixture.upload(10);
+    fixture.commit(vec![uploaded], 0);
+    (fixture, watch, head)
 }
 
 #[test]
-fn who_goes_on_beside_a_successor_deletes_nothing_of_it() {
+fn superseded_process_deletes_no_objects_of_its_successor() {
     // A copy of the data directory may reach the same epoch as the original.
     for successor_epoch in [5, 6] {
-        let (mut bench, watch, head) = beside_a_successor(successor_epoch);
-        bench.store.wait(GRACE_MS + 1);
-        let before = bench.keys();
-        assert!(is_superseded(&bench.sweep_as(&watch, head)));
-        assert_eq!(bench.keys(), before);
-        let now_ms = bench.store.now_ms();
-        let head_checked = block_on(watch.check(&bench.tier, now_ms));
+        let (mut fixture, watch, head) = superseded_process(successor_epoch);
+        fixture.store.wait(GRACE_MS + 1);
+        let before = fixture.keys();
+        assert!(is_superseded(&fixture.collect_garbage_as(&watch, head)));
+        assert_eq!(fixture.keys(), before);
+        let now_ms = fixture.store.now_ms();
+        let head_checked = block_on(watch.check(&fixture.tier, now_ms));
         assert!(
             is_superseded(&head_checked),
             "a superseded process must not commit a head"
@@ -61,85 +64,85 @@ fn who_goes_on_beside_a_successor_deletes_nothing_of_it() {
 }
 
 #[test]
-fn without_the_look_for_an_owner_the_successor_would_lose_an_object() {
-    let (mut bench, watch, head) = beside_a_successor(6);
-    bench.store.wait(GRACE_MS + 1);
+fn skipping_the_owner_check_loses_an_object_of_the_successor() {
+    let (mut fixture, watch, head) = superseded_process(6);
+    fixture.store.wait(GRACE_MS + 1);
     planted::plant(Some(Bug::OwnerIgnored));
-    let swept = bench.sweep_as(&watch, head);
+    let result = fixture.collect_garbage_as(&watch, head);
     planted::plant(None);
-    assert_eq!(swept.unwrap().deleted, 1);
-    bench.forget();
-    assert!(bench.read(10, 20, 1 << 20).is_err());
+    assert_eq!(result.unwrap().deleted, 1);
+    fixture.clear_caches();
+    assert!(fixture.read(10, 20, 1 << 20).is_err());
 }
 
 #[test]
-fn what_a_successor_writes_is_young_until_its_predecessor_has_looked() {
-    let (mut bench, watch, head) = beside_a_successor(6);
-    let look = |bench: &Bench| {
-        let store = bench.store.clone();
-        block_on(watch.check_deletion(&bench.tier, &move || store.now_ms()))
+fn grace_period_protects_successor_objects_until_the_next_owner_check() {
+    let (mut fixture, watch, head) = superseded_process(6);
+    let check_deletion = |fixture: &Fixture| {
+        let store = fixture.store.clone();
+        block_on(watch.check_deletion(&fixture.tier, &move || store.now_ms()))
     };
-    bench.store.wait(FENCE_AGE_MS_MAX / 2 - 1);
-    look(&bench).unwrap();
-    let report = bench.sweep_as(&watch, head).unwrap();
+    fixture.store.wait(FENCE_AGE_MS_MAX / 2 - 1);
+    check_deletion(&fixture).unwrap();
+    let report = fixture.collect_garbage_as(&watch, head).unwrap();
     assert_eq!(
         (report.deleted, report.waiting),
         (0, 1),
         "the cached check still applies"
     );
-    bench.store.wait(1);
-    assert!(is_superseded(&look(&bench)));
+    fixture.store.wait(1);
+    assert!(is_superseded(&check_deletion(&fixture)));
 }
 
 #[test]
-fn who_was_started_before_the_owner_does_not_take_over_from_it() {
-    let bench = Bench::new();
-    let successor = bench.watch_of(7).unwrap();
+fn older_process_cannot_take_over_from_the_owner() {
+    let fixture = Fixture::new();
+    let successor = fixture.watch_with_epoch(7).unwrap();
     // The older process could not reach the store until now.
-    assert!(is_superseded(&bench.watch_of(6)));
+    assert!(is_superseded(&fixture.watch_with_epoch(6)));
     assert!(!FenceWatch::default().is_owner() && successor.is_owner());
-    block_on(successor.check(&bench.tier, bench.store.now_ms())).unwrap();
+    block_on(successor.check(&fixture.tier, fixture.store.now_ms())).unwrap();
 }
 
 #[test]
-fn an_owner_whose_bytes_are_not_what_was_sent_counts_for_nobody() {
-    let bench = Bench::new();
-    bench.watch_of(7).unwrap();
+fn corrupt_owner_object_is_ignored() {
+    let fixture = Fixture::new();
+    fixture.watch_with_epoch(7).unwrap();
     // A takeover attempt that failed its read-back and was abandoned.
     let attempt = keys::owner(CLUSTER, 2);
-    block_on(bench.tier.store().put_if_absent(&attempt, "x".into())).unwrap();
-    assert!(is_superseded(&bench.watch_of(6)));
-    bench.watch_of(8).unwrap();
+    block_on(fixture.tier.store().put_if_absent(&attempt, "x".into())).unwrap();
+    assert!(is_superseded(&fixture.watch_with_epoch(6)));
+    fixture.watch_with_epoch(8).unwrap();
     let owners: Vec<String> = (1..=3).map(|n| keys::owner(CLUSTER, n)).collect();
-    assert_eq!(bench.owners(), owners);
+    assert_eq!(fixture.owners(), owners);
 }
 
 #[test]
-fn who_wakes_after_its_successors_are_forgotten_is_superseded_all_the_same() {
-    let (mut bench, watch, head) = beside_a_successor(6);
+fn stalled_process_is_superseded_after_its_successor_owner_object_is_deleted() {
+    let (mut fixture, watch, head) = superseded_process(6);
     for epoch in 7..7 + OWNERS_KEPT {
-        bench.watch_of(epoch).unwrap();
+        fixture.watch_with_epoch(epoch).unwrap();
     }
-    let owners = bench.owners();
+    let owners = fixture.owners();
     let successor = keys::owner(CLUSTER, 2);
     assert!(!owners.contains(&successor), "{:?} is the first", owners[0]);
-    bench.store.wait(GRACE_MS + 1);
-    assert!(is_superseded(&bench.sweep_as(&watch, head)));
+    fixture.store.wait(GRACE_MS + 1);
+    assert!(is_superseded(&fixture.collect_garbage_as(&watch, head)));
 }
 
 #[test]
-fn owners_that_are_long_superseded_go() {
-    let bench = Bench::new();
+fn old_owner_objects_are_deleted() {
+    let fixture = Fixture::new();
     for epoch in 1..=OWNERS_KEPT + 3 {
-        bench.watch_of(epoch).unwrap();
+        fixture.watch_with_epoch(epoch).unwrap();
     }
-    let owners = bench.owners();
+    let owners = fixture.owners();
     assert_eq!(owners.len() as u64, OWNERS_KEPT);
     assert_eq!(owners[0], keys::owner(CLUSTER, 4));
 }
 
 /// Returns the owner record of a broker process in a multi-broker cluster.
-fn own(broker: u32, epoch: u64, process: u128) -> Owner {
+fn process_owner(broker: u32, epoch: u64, process: u128) -> Owner {
     let process = Uuid::from_u128(process);
     Owner {
         broker,
@@ -157,146 +160,166 @@ fn members(revision: u64, epochs: &[(u32, u64)]) -> Members {
     }
 }
 
-impl Bench {
-    fn take_over(&self, own: Owner, members: Members) -> Result<FenceWatch, TierError> {
+impl Fixture {
+    fn take_over(&self, owner: Owner, members: Members) -> Result<FenceWatch, TierError> {
         let watch = FenceWatch::default();
-        watch.follow(members);
-        block_on(watch.take_over(&self.tier, own))?;
+        watch.update_members(members);
+        block_on(watch.take_over(&self.tier, owner))?;
         Ok(watch)
     }
 
     /// Advances the clock past the cached result and runs the fence check.
-    fn look(&self, watch: &FenceWatch) -> Result<(), TierError> {
+    fn recheck(&self, watch: &FenceWatch) -> Result<(), TierError> {
         self.store.wait(FENCE_AGE_MS_MAX);
         block_on(watch.check(&self.tier, self.store.now_ms()))
     }
 }
 
 #[test]
-fn brokers_of_one_cluster_own_the_objects_beside_each_other() {
-    let bench = Bench::new();
-    let first = bench
-        .take_over(own(1, 10, 1), members(10, &[(1, 10)]))
+fn brokers_of_one_cluster_share_ownership() {
+    let fixture = Fixture::new();
+    let first = fixture
+        .take_over(process_owner(1, 10, 1), members(10, &[(1, 10)]))
         .unwrap();
     let second = members(11, &[(1, 10), (2, 11)]);
-    let second = bench.take_over(own(2, 11, 2), second).unwrap();
+    let second = fixture.take_over(process_owner(2, 11, 2), second).unwrap();
     // The first broker learns of the second only after its first check.
-    let unknown = bench.look(&first);
+    let unknown = fixture.recheck(&first);
     assert!(matches!(
         unknown,
         Err(TierError::UnknownOwner { broker: 2, .. })
     ));
-    first.follow(members(12, &[(1, 10), (2, 11)]));
-    bench.look(&first).unwrap();
-    bench.look(&second).unwrap();
+    first.update_members(members(12, &[(1, 10), (2, 11)]));
+    fixture.recheck(&first).unwrap();
+    fixture.recheck(&second).unwrap();
 
     // The second broker restarts: its old process is superseded, and the first broker is
     // unaffected.
-    let again = members(13, &[(1, 10), (2, 13)]);
-    bench.take_over(own(2, 13, 3), again.clone()).unwrap();
-    assert!(is_superseded(&bench.look(&second)));
-    first.follow(again);
-    bench.look(&first).unwrap();
+    let restarted = members(13, &[(1, 10), (2, 13)]);
+    fixture
+        .take_over(process_owner(2, 13, 3), restarted.clone())
+        .unwrap();
+    assert!(is_superseded(&fixture.recheck(&second)));
+    first.update_members(restarted);
+    fixture.recheck(&first).unwrap();
 }
 
 #[test]
-fn a_copy_of_the_whole_cluster_takes_the_objects_from_all_its_brokers() {
+fn cluster_copy_supersedes_all_original_brokers() {
     // Either both started at the same revision, or only the copy was restarted.
     for original_epoch in [10, 21] {
-        let bench = Bench::new();
+        let fixture = Fixture::new();
         let known = members(30, &[(1, original_epoch), (2, original_epoch + 1)]);
-        let first = bench
-            .take_over(own(1, original_epoch, 1), known.clone())
+        let first = fixture
+            .take_over(process_owner(1, original_epoch, 1), known.clone())
             .unwrap();
-        let second = bench
-            .take_over(own(2, original_epoch + 1, 2), known)
+        let second = fixture
+            .take_over(process_owner(2, original_epoch + 1, 2), known)
             .unwrap();
         let copied = members(21, &[(1, 21), (2, original_epoch + 1)]);
-        let copy = bench.take_over(own(1, 21, 3), copied).unwrap();
-        assert!(is_superseded(&bench.look(&first)));
-        assert!(is_superseded(&bench.look(&second)), "{original_epoch}");
-        bench.look(&copy).unwrap();
+        let copy = fixture.take_over(process_owner(1, 21, 3), copied).unwrap();
+        assert!(is_superseded(&fixture.recheck(&first)));
+        assert!(is_superseded(&fixture.recheck(&second)), "{original_epoch}");
+        fixture.recheck(&copy).unwrap();
     }
 }
 
 #[test]
-fn without_the_look_into_the_metadata_a_copy_would_own_the_objects_beside_the_original() {
-    let bench = Bench::new();
+fn skipping_the_metadata_check_lets_copy_and_original_share_ownership() {
+    let fixture = Fixture::new();
     let known = members(30, &[(1, 10), (2, 11)]);
-    let second = bench.take_over(own(2, 11, 2), known).unwrap();
+    let second = fixture.take_over(process_owner(2, 11, 2), known).unwrap();
     let copied = members(21, &[(1, 21), (2, 11)]);
-    bench.take_over(own(1, 21, 3), copied).unwrap();
+    fixture.take_over(process_owner(1, 21, 3), copied).unwrap();
     planted::plant(Some(Bug::OwnerOfAnyHistory));
-    let looked = bench.look(&second);
+    let result = fixture.recheck(&second);
     planted::plant(None);
-    looked.unwrap();
+    result.unwrap();
 }
 
 #[test]
-fn an_owner_that_a_version_for_one_broker_has_put_is_that_brokers() {
-    let bench = Bench::new();
+fn single_broker_owner_format_is_attributed_to_that_broker() {
+    let fixture = Fixture::new();
     // {broker_epoch: 7}
-    let put = frame(*b"HWTN", &[8, 7]);
+    let legacy_owner = frame(*b"HWTN", &[8, 7]);
     let key = keys::owner(CLUSTER, 1);
-    block_on(bench.tier.store().put_if_absent(&key, put.clone().into())).unwrap();
+    block_on(
+        fixture
+            .tier
+            .store()
+            .put_if_absent(&key, legacy_owner.clone().into()),
+    )
+    .unwrap();
     assert!(
-        is_superseded(&bench.watch_of(6)),
+        is_superseded(&fixture.watch_with_epoch(6)),
         "an older process is superseded"
     );
-    let watch = bench.watch_of(8).unwrap();
-    bench.look(&watch).unwrap();
+    let watch = fixture.watch_with_epoch(8).unwrap();
+    fixture.recheck(&watch).unwrap();
     let key = keys::owner(CLUSTER, 3);
-    block_on(bench.tier.store().put_if_absent(&key, put.into())).unwrap();
+    block_on(
+        fixture
+            .tier
+            .store()
+            .put_if_absent(&key, legacy_owner.into()),
+    )
+    .unwrap();
     assert!(
-        is_superseded(&bench.look(&watch)),
+        is_superseded(&fixture.recheck(&watch)),
         "the old process is still running on another host"
     );
 }
 
 #[test]
-fn nothing_is_deleted_while_the_quorum_does_not_confirm_the_leadership() {
-    let bench = Bench::new();
+fn deletion_requires_recent_quorum_confirmation() {
+    let fixture = Fixture::new();
     let mut known = members(10, &[(1, 10)]);
-    known.confirmed_ms = bench.store.now_ms();
-    let watch = bench.take_over(own(1, 10, 1), known.clone()).unwrap();
+    known.confirmed_ms = fixture.store.now_ms();
+    let watch = fixture
+        .take_over(process_owner(1, 10, 1), known.clone())
+        .unwrap();
     let check = || {
-        let store = bench.store.clone();
-        block_on(watch.check_deletion(&bench.tier, &move || store.now_ms()))
+        let store = fixture.store.clone();
+        block_on(watch.check_deletion(&fixture.tier, &move || store.now_ms()))
     };
-    bench.store.wait(CONFIRMED_AGE_MS_MAX);
+    fixture.store.wait(CONFIRMED_AGE_MS_MAX);
     check().unwrap();
-    bench.store.wait(1);
+    fixture.store.wait(1);
     assert!(matches!(check(), Err(TierError::Unconfirmed { .. })));
-    known.confirmed_ms = bench.store.now_ms();
-    watch.follow(known);
+    known.confirmed_ms = fixture.store.now_ms();
+    watch.update_members(known);
     check().unwrap();
 }
 
 #[test]
 fn owner_objects_of_a_retired_broker_supersede_no_process() {
-    let bench = Bench::new();
+    let fixture = Fixture::new();
     let before = members(11, &[(1, 10), (2, 11)]);
-    let running = bench.take_over(own(1, 10, 1), before.clone()).unwrap();
-    bench.take_over(own(2, 11, 2), before).unwrap();
+    let running = fixture
+        .take_over(process_owner(1, 10, 1), before.clone())
+        .unwrap();
+    fixture.take_over(process_owner(2, 11, 2), before).unwrap();
     let after = |epoch| Members {
         next_broker: 3,
         ..members(20, &[(1, epoch)])
     };
-    running.follow(after(10));
-    bench.look(&running).unwrap();
-    let restarted = bench.take_over(own(1, 20, 3), after(20)).unwrap();
-    bench.look(&restarted).unwrap();
+    running.update_members(after(10));
+    fixture.recheck(&running).unwrap();
+    let restarted = fixture
+        .take_over(process_owner(1, 20, 3), after(20))
+        .unwrap();
+    fixture.recheck(&restarted).unwrap();
 }
 
 #[test]
-fn a_broker_keeps_the_tier_while_all_others_of_a_large_cluster_start() {
-    let bench = Bench::new();
+fn broker_keeps_ownership_while_a_large_cluster_starts() {
+    let fixture = Fixture::new();
     let brokers = 1..=OWNERS_KEPT as u32 + 20;
     let epochs: Vec<_> = brokers.map(|id| (id, u64::from(id))).collect();
     let start = |&(broker, epoch): &(u32, u64)| {
-        let process = own(broker, epoch, broker.into());
-        bench.take_over(process, members(1_000, &epochs)).unwrap()
+        let process = process_owner(broker, epoch, broker.into());
+        fixture.take_over(process, members(1_000, &epochs)).unwrap()
     };
     let watches: Vec<_> = epochs.iter().map(start).collect();
-    bench.look(&watches[0]).unwrap();
+    fixture.recheck(&watches[0]).unwrap();
 }

@@ -2,16 +2,16 @@
 
 use bytes::Bytes;
 use headwater_tier::bucket::{self, Snapshot};
-use headwater_tier::{CacheLimits, SweepReport, Tier};
+use headwater_tier::{CacheLimits, GcReport, Tier};
 use uuid::Uuid;
 
-use crate::bench::{Bench, CLUSTER, KEY, block_on};
-use crate::sweep::GRACE_MS;
+use crate::fixture::{CLUSTER, Fixture, KEY, block_on};
+use crate::gc::GRACE_MS;
 
 /// Number of topic objects kept.
 const KEPT: u64 = 4;
 
-impl Bench {
+impl Fixture {
     fn change_topic(&self, revision: u64) {
         let snapshot = Snapshot {
             revision,
@@ -20,8 +20,8 @@ impl Bench {
         block_on(self.tier.put_topic(KEY.topic, &snapshot)).unwrap();
     }
 
-    fn trim(&mut self) -> SweepReport {
-        let (clock, store) = (self.draw(), self.store.clone());
+    fn trim(&mut self) -> GcReport {
+        let (clock, store) = (self.next_id(), self.store.clone());
         let (watch, now_ms) = (self.watch(), move || store.now_ms());
         block_on(
             self.tier
@@ -37,84 +37,84 @@ impl Bench {
 }
 
 #[test]
-fn all_but_the_newest_few_go_once_they_are_older_than_the_grace() {
-    let mut bench = Bench::new();
+fn old_topic_objects_are_deleted_after_the_grace_period() {
+    let mut fixture = Fixture::new();
     for revision in 1..=KEPT {
-        bench.change_topic(revision);
+        fixture.change_topic(revision);
     }
-    bench.store.wait(GRACE_MS + 1);
-    let before = bench.keys();
-    assert_eq!(bench.trim(), SweepReport::default());
-    assert_eq!(bench.keys(), before, "no more than the newest few");
+    fixture.store.wait(GRACE_MS + 1);
+    let before = fixture.keys();
+    assert_eq!(fixture.trim(), GcReport::default());
+    assert_eq!(fixture.keys(), before, "no more than the newest few");
 
     for revision in [7, 9, 12] {
-        bench.change_topic(revision);
+        fixture.change_topic(revision);
     }
-    let report = bench.trim();
+    let report = fixture.trim();
     assert_eq!((report.deleted, report.waiting), (3, 0), "three are old");
     for revision in [13, 14] {
-        bench.change_topic(revision);
+        fixture.change_topic(revision);
     }
-    let report = bench.trim();
+    let report = fixture.trim();
     assert_eq!(
         (report.deleted, report.waiting),
         (1, 1),
         "one is within the grace period"
     );
-    bench.store.wait(GRACE_MS + 1);
-    assert_eq!(bench.trim().deleted, 1);
-    bench.store.wait(GRACE_MS + 1);
-    assert_eq!(bench.trim().deleted, 0);
-    let left: Vec<String> = [9, 12, 13, 14]
+    fixture.store.wait(GRACE_MS + 1);
+    assert_eq!(fixture.trim().deleted, 1);
+    fixture.store.wait(GRACE_MS + 1);
+    assert_eq!(fixture.trim().deleted, 0);
+    let remaining: Vec<String> = [9, 12, 13, 14]
         .map(|revision| format!("{CLUSTER}/{}/topic-{revision:020}", KEY.topic))
         .to_vec();
-    assert_eq!(bench.keys(), left, "nothing else is left either");
-    assert_eq!(bench.newest_topic(), 14);
+    assert_eq!(fixture.keys(), remaining, "nothing else is left either");
+    assert_eq!(fixture.newest_topic(), 14);
 }
 
 #[test]
-fn replaced_objects_of_a_topic_stay_while_another_cluster_holds_or_has_them() {
-    let mut bench = Bench::new();
+fn old_topic_objects_are_kept_while_held_or_fenced() {
+    let mut fixture = Fixture::new();
     for revision in 1..=KEPT + 2 {
-        bench.change_topic(revision);
+        fixture.change_topic(revision);
     }
-    bench.store.wait(GRACE_MS + 1);
+    fixture.store.wait(GRACE_MS + 1);
     let limits = CacheLimits {
         chunk_bytes: 1,
         meta_bytes: 1,
     };
     let other = Tier::new(
-        std::sync::Arc::new(bench.store.clone()),
+        std::sync::Arc::new(fixture.store.clone()),
         Uuid::from_u128(0xC2),
         limits,
     );
     block_on(other.put_hold(CLUSTER)).unwrap();
-    let report = bench.trim();
+    let report = fixture.trim();
     assert_eq!((report.deleted, report.held), (0, 2));
     block_on(other.release_hold(CLUSTER, other.cluster())).unwrap();
     block_on(other.put_fence(CLUSTER)).unwrap();
-    let (clock, store) = (bench.draw(), bench.store.clone());
-    let (watch, now_ms) = (bench.watch(), move || store.now_ms());
-    let trim = bench
+    let (clock, store) = (fixture.next_id(), fixture.store.clone());
+    let (watch, now_ms) = (fixture.watch(), move || store.now_ms());
+    let trim = fixture
         .tier
         .trim_topic(KEY.topic, GRACE_MS, clock, &watch, &now_ms);
     assert!(block_on(trim).is_err());
-    assert_eq!(bench.newest_topic(), KEPT + 2);
-    assert_eq!(bench.keys().len() as u64, KEPT + 2 + 1);
+    assert_eq!(fixture.newest_topic(), KEPT + 2);
+    assert_eq!(fixture.keys().len() as u64, KEPT + 2 + 1);
 }
 
 #[test]
-fn the_snapshot_that_was_put_last_stays_also_where_others_have_higher_revisions() {
-    let bench = Bench::new();
+fn latest_snapshot_is_kept_even_if_others_have_higher_revisions() {
+    let fixture = Fixture::new();
     let put = |revision| {
         let image = Bytes::from_static(b"image");
-        block_on(bench.tier.put_snapshot(&Snapshot { revision, image })).unwrap();
+        block_on(fixture.tier.put_snapshot(&Snapshot { revision, image })).unwrap();
     };
     // These snapshots come from a diverged history of another process; this process then became the
     // owner again.
     (101..120).for_each(put);
     put(5);
-    let snapshots = bench.keys().into_iter();
+    let snapshots = fixture.keys().into_iter();
     let snapshots: Vec<String> = snapshots.filter(|key| key.contains("/metadata/")).collect();
     assert_eq!(snapshots.len(), 8, "{snapshots:?}");
     assert!(snapshots[0].ends_with("00005"), "{snapshots:?}");

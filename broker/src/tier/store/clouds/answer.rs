@@ -2,13 +2,13 @@
 //! missing objects, conflicts and throttling, but does not distinguish other errors as transient or
 //! permanent.
 
-use headwater_tier::store::{StoreErrorKind, Verdict};
+use headwater_tier::store::{StoreErrorKind, StoreFault};
 use http::{HeaderMap, Response, StatusCode, header};
 use opendal::{ErrorKind, HttpBody};
 use serde::Deserialize;
 
 /// Passes a response about an object through unchanged. Converts one about the store into an error
-/// with a [`Verdict`].
+/// with a [`StoreFault`].
 pub(super) async fn judged(answer: Response<HttpBody>) -> opendal::Result<Response<HttpBody>> {
     let status = answer.status();
     // Proxies in front of a store return HTML error pages while it is down, so exclude 5xx.
@@ -46,7 +46,10 @@ pub(super) fn error(kind: StoreErrorKind, said: String) -> opendal::Error {
     );
     opendal::Error::new(ErrorKind::Unexpected, "")
         .with_temporary(passes)
-        .set_source(Verdict { kind, said })
+        .set_source(StoreFault {
+            kind,
+            message: said,
+        })
 }
 
 /// Maps a store's error code to an error kind. Returns `None` if the response does not indicate a
@@ -169,10 +172,10 @@ mod tests {
         answer.body(HttpBody::new(body, None)).unwrap()
     }
 
-    async fn verdict(answer: Response<HttpBody>) -> Option<(Verdict, bool)> {
+    async fn verdict(answer: Response<HttpBody>) -> Option<(StoreFault, bool)> {
         let error = judged(answer).await.err()?;
         let source = std::error::Error::source(&error).unwrap();
-        let verdict = source.downcast_ref::<Verdict>().unwrap();
+        let verdict = source.downcast_ref::<StoreFault>().unwrap();
         Some((verdict.clone(), error.is_temporary()))
     }
 
@@ -201,7 +204,15 @@ mod tests {
             let found = verdict(answer(status, "application/xml", &body)).await;
             let passes = kind == Some(Kind::Unavailable);
             let said = format!("{code}: why");
-            let expected = kind.map(|kind| (Verdict { kind, said }, passes));
+            let expected = kind.map(|kind| {
+                (
+                    StoreFault {
+                        kind,
+                        message: said,
+                    },
+                    passes,
+                )
+            });
             assert_eq!(found, expected, "{code}");
         }
     }
@@ -214,14 +225,14 @@ mod tests {
             .await
             .unwrap();
         assert_eq!((google.kind, passes), (Kind::Throttled, true));
-        assert_eq!(google.said, "rateLimitExceeded: slow");
+        assert_eq!(google.message, "rateLimitExceeded: slow");
 
         let mut absent = answer(404, "application/xml", "");
         let code = HeaderValue::from_static("ContainerNotFound");
         absent.headers_mut().insert("x-ms-error-code", code);
         let (azure, _) = verdict(absent).await.unwrap();
         assert_eq!(azure.kind, Kind::NoStore);
-        assert_eq!(azure.said, "ContainerNotFound");
+        assert_eq!(azure.message, "ContainerNotFound");
     }
 
     #[tokio::test]
@@ -232,7 +243,7 @@ mod tests {
                 .await
                 .unwrap();
             assert_eq!((page.kind, passes), (Kind::NoStore, false), "{status}");
-            assert!(page.said.contains("received a web page"), "{page:?}");
+            assert!(page.message.contains("received a web page"), "{page:?}");
         }
         assert_eq!(verdict(answer(502, "text/html", page)).await, None);
     }

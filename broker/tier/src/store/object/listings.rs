@@ -11,7 +11,7 @@ const LISTINGS_KEPT: usize = 16;
 /// One open listing per prefix, each paused after a full page. Restarting from the beginning would
 /// make each page cost as much as all earlier ones.
 #[derive(Default)]
-pub(super) struct Listings(Mutex<VecDeque<Listing>>);
+pub(super) struct ListingCache(Mutex<VecDeque<Listing>>);
 
 pub(super) struct Listing {
     pub(super) prefix: String,
@@ -20,7 +20,7 @@ pub(super) struct Listing {
     pub(super) lister: Lister,
 }
 
-impl Listings {
+impl ListingCache {
     /// Removes the listing of this prefix, and returns it only if it resumes after `after`.
     pub(super) fn take(&self, prefix: &str, after: Option<&str>) -> Option<Lister> {
         let mut listings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -31,7 +31,7 @@ impl Listings {
         (Some(listing.last.as_str()) == after).then_some(listing.lister)
     }
 
-    pub(super) fn keep(&self, listing: Listing) {
+    pub(super) fn insert(&self, listing: Listing) {
         let mut listings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         listings.truncate(LISTINGS_KEPT - 1);
         listings.push_front(listing);

@@ -13,7 +13,7 @@ const OPTIONS: WriteOptions = WriteOptions {
 };
 
 #[tokio::test]
-async fn memory_keeps_the_contract() {
+async fn memory_store_satisfies_the_contract() {
     suite::run(async || {
         let operator = Operator::new(Memory::default()).unwrap();
         Arc::new(ObjectStore::new(operator, OPTIONS).unwrap()) as Arc<dyn Store>
@@ -22,12 +22,12 @@ async fn memory_keeps_the_contract() {
 }
 
 #[test]
-fn a_store_that_cannot_take_a_key_only_once_is_refused() {
+fn store_without_conditional_writes_is_rejected() {
     use opendal::layers::CapabilityOverrideLayer;
     let operator = Operator::new(Memory::default()).unwrap();
-    let operator = operator.layer(CapabilityOverrideLayer::new(|mut can| {
-        can.write_with_if_not_exists = false;
-        can
+    let operator = operator.layer(CapabilityOverrideLayer::new(|mut capability| {
+        capability.write_with_if_not_exists = false;
+        capability
     }));
     let error = ObjectStore::new(operator, OPTIONS).err().unwrap();
     assert_eq!(error.kind, StoreErrorKind::Unsupported);
@@ -38,9 +38,9 @@ fn a_store_that_cannot_take_a_key_only_once_is_refused() {
 }
 
 #[test]
-fn each_answer_of_a_store_has_its_kind() {
+fn store_errors_map_to_error_kinds() {
     let check = |error: opendal::Error, kind| {
-        assert_eq!(told("read", "k", &error).kind, kind, "{error}");
+        assert_eq!(to_store_error("read", "k", &error).kind, kind, "{error}");
     };
     let error = |kind| opendal::Error::new(kind, "said");
     check(error(ErrorKind::NotFound), StoreErrorKind::NotFound);
@@ -59,28 +59,28 @@ fn each_answer_of_a_store_has_its_kind() {
 }
 
 #[test]
-fn what_a_store_says_of_itself_counts_before_what_opendal_makes_of_it() {
-    let verdict = Verdict {
+fn store_error_code_overrides_the_opendal_kind() {
+    let fault = StoreFault {
         kind: StoreErrorKind::Full,
-        said: "QuotaExceeded".to_owned(),
+        message: "QuotaExceeded".to_owned(),
     };
     // The error as the retry layer returns it.
-    let error = opendal::Error::new(ErrorKind::PermissionDenied, "403").set_source(verdict);
-    let error = told("put", "k", &error.set_persistent());
+    let error = opendal::Error::new(ErrorKind::PermissionDenied, "403").set_source(fault);
+    let error = to_store_error("put", "k", &error.set_persistent());
     assert_eq!(error.kind, StoreErrorKind::Full);
     assert_eq!(error.to_string(), "put k: QuotaExceeded");
 }
 
 #[test]
-fn an_error_says_why_but_not_what_was_asked_nor_a_whole_page() {
+fn error_text_has_the_cause_but_no_url_and_is_truncated() {
     let error = opendal::Error::new(ErrorKind::Unexpected, "é".repeat(1000))
         .with_context("url", "https://host/?sig=secret");
-    let text = told("read", "k", &error).to_string();
+    let text = to_store_error("read", "k", &error).to_string();
     assert!(text.len() < 600 && !text.contains("secret"), "{text}");
     let error = opendal::Error::new(ErrorKind::Unexpected, "send http request")
         .set_source(std::io::Error::other("connection refused"));
     assert_eq!(
-        told("read", "k", &error).to_string(),
+        to_store_error("read", "k", &error).to_string(),
         "read k: send http request: connection refused"
     );
 }

@@ -5,9 +5,9 @@ use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
 use headwater_tier::{RetainJob, Retention};
 
-use crate::bench::{Bench, KEY, SEGMENT, at, block_on};
+use crate::fixture::{Fixture, KEY, SEGMENT, at, block_on};
 
-impl Bench {
+impl Fixture {
     fn retain(
         &self,
         log_start: u64,
@@ -15,12 +15,12 @@ impl Bench {
         bytes: Option<u64>,
         wall_ms: i64,
     ) -> Option<Offset> {
-        self.retain_beside((1_000, 0), log_start, ms, bytes, wall_ms)
+        self.retain_with_active_segment((1_000, 0), log_start, ms, bytes, wall_ms)
     }
 
     /// Applies retention with an active local segment of `active_bytes` that starts at
     /// `local_start`.
-    fn retain_beside(
+    fn retain_with_active_segment(
         &self,
         (local_start, active_bytes): (u64, u64),
         log_start: u64,
@@ -47,27 +47,29 @@ impl Bench {
 
     fn bytes_from(&self, offset: u64) -> u64 {
         let entries = self.entries();
-        let left = entries.iter().filter(|entry| entry.end > at(offset));
-        left.map(|entry| entry.segment_bytes).sum()
+        let remaining = entries.iter().filter(|entry| entry.end > at(offset));
+        remaining.map(|entry| entry.segment_bytes).sum()
     }
 }
 
 #[test]
-fn bytes_are_kept_to_the_segment_wherever_it_stands() {
-    for pages_of in [2, 3, 5, 1_000] {
-        let mut bench = Bench::with_pages_of(pages_of);
-        bench.fill(17, 1);
+fn size_retention_is_exact_to_the_segment_for_any_page_layout() {
+    for page_entries in [2, 3, 5, 1_000] {
+        let mut fixture = Fixture::with_pages_of(page_entries);
+        fixture.fill(17, 1);
         for log_start in (0..170).step_by(5) {
-            let total = bench.bytes_from(log_start);
-            for kept in (0..total + 200).step_by(97) {
-                let start = bench.retain(log_start, None, Some(kept), 0);
+            let total = fixture.bytes_from(log_start);
+            for retained_bytes in (0..total + 200).step_by(97) {
+                let start = fixture.retain(log_start, None, Some(retained_bytes), 0);
                 let first = log_start / SEGMENT * SEGMENT;
                 let ends = (first + SEGMENT..=170).step_by(SEGMENT as usize);
-                let expected = ends.take_while(|&end| bench.bytes_from(end) >= kept).last();
+                let expected = ends
+                    .take_while(|&end| fixture.bytes_from(end) >= retained_bytes)
+                    .last();
                 assert_eq!(
                     start,
                     expected.map(at),
-                    "{pages_of} from {log_start} keep {kept}"
+                    "{page_entries} from {log_start} keep {retained_bytes}"
                 );
             }
         }
@@ -75,44 +77,47 @@ fn bytes_are_kept_to_the_segment_wherever_it_stands() {
 }
 
 #[test]
-fn age_takes_whole_segments_and_pages_in_part() {
-    for pages_of in [2, 3, 1_000] {
-        let mut bench = Bench::with_pages_of(pages_of);
-        bench.fill(8, 1);
+fn time_retention_deletes_whole_segments_also_within_a_page() {
+    for page_entries in [2, 3, 1_000] {
+        let mut fixture = Fixture::with_pages_of(page_entries);
+        fixture.fill(8, 1);
         // A segment's append time in milliseconds equals its end offset.
         for wall_ms in 0..200 {
             let old = (wall_ms as u64).saturating_sub(50) / SEGMENT * SEGMENT;
             let expected = Some(old.min(80)).filter(|&old| old > 0).map(at);
             assert_eq!(
-                bench.retain(0, Some(50), None, wall_ms),
+                fixture.retain(0, Some(50), None, wall_ms),
                 expected,
-                "{pages_of} {wall_ms}"
+                "{page_entries} {wall_ms}"
             );
         }
     }
 }
 
 #[test]
-fn what_two_objects_hold_counts_once() {
-    let mut bench = Bench::new();
-    bench.fill(2, 1);
+fn overlapping_objects_are_counted_once() {
+    let mut fixture = Fixture::new();
+    fixture.fill(2, 1);
     // The segment at offset 10 grew after a crash and was uploaded again. Its new entry starts at
     // offset 20.
-    let mut grown = bench.upload(10);
+    let mut grown = fixture.upload(10);
     grown.entry.start = at(20);
     grown.entry.end = at(25);
-    bench.commit(vec![grown], 0);
-    let segment_bytes = bench.entries()[1].segment_bytes;
-    let kept = Some(segment_bytes + 1);
+    fixture.commit(vec![grown], 0);
+    let segment_bytes = fixture.entries()[1].segment_bytes;
+    let retained_bytes = Some(segment_bytes + 1);
     assert_eq!(
-        bench.retain(0, None, kept, 0),
+        fixture.retain(0, None, retained_bytes, 0),
         None,
         "slightly more than one segment is retained"
     );
-    assert_eq!(bench.retain(0, None, Some(segment_bytes), 0), Some(at(10)));
+    assert_eq!(
+        fixture.retain(0, None, Some(segment_bytes), 0),
+        Some(at(10))
+    );
 
     planted::plant(Some(Bug::RetainCountsOverlap));
-    let start = bench.retain(0, None, kept, 0);
+    let start = fixture.retain(0, None, retained_bytes, 0);
     planted::plant(None);
     assert_eq!(
         start,
@@ -122,14 +127,14 @@ fn what_two_objects_hold_counts_once() {
 }
 
 #[test]
-fn what_the_tier_has_of_the_active_segment_counts_once() {
-    let mut bench = Bench::new();
-    bench.fill(3, 1);
-    let last = bench.entries()[2].segment_bytes;
-    let kept = Some(2 * last);
+fn uploaded_part_of_the_active_segment_is_counted_once() {
+    let mut fixture = Fixture::new();
+    fixture.fill(3, 1);
+    let last = fixture.entries()[2].segment_bytes;
+    let retained_bytes = Some(2 * last);
     // The segment was uploaded when sealed and became active again after a restart.
-    let start = bench.retain_beside((20, last), 0, None, kept, 0);
+    let start = fixture.retain_with_active_segment((20, last), 0, None, retained_bytes, 0);
     assert_eq!(start, Some(at(10)), "20..30 is not counted twice");
-    let start = bench.retain_beside((30, last), 0, None, kept, 0);
+    let start = fixture.retain_with_active_segment((30, last), 0, None, retained_bytes, 0);
     assert_eq!(start, Some(at(20)), "30.. is a separate segment");
 }

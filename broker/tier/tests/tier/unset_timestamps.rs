@@ -7,11 +7,11 @@ use headwater_record::{BatchBuilder, Compression, Offset, Record};
 use headwater_tier::limits::{UNSET_AHEAD_MS_MAX, UNSET_PROBES_MAX};
 use headwater_tier::{Footer, SegmentSource, UploadJob};
 
-use crate::bench::{Bench, EPOCH, KEY, at, block_on};
+use crate::fixture::{EPOCH, Fixture, KEY, at, block_on};
 
 /// One record per batch, appended at its timestamp.
 #[derive(Clone, Copy)]
-struct Legacy {
+struct LegacyUploader {
     segment_records: u64,
     value_bytes: usize,
     is_unset: fn(u64) -> bool,
@@ -24,7 +24,7 @@ fn time_ms(offset: u64) -> i64 {
 }
 
 struct Source {
-    legacy: Legacy,
+    legacy: LegacyUploader,
     end: u64,
 }
 
@@ -64,10 +64,10 @@ impl SegmentSource for Source {
     }
 }
 
-impl Legacy {
+impl LegacyUploader {
     /// Uploads segments, and replaces the timestamps of footers and entries with those of the batch headers.
-    fn upload(self, segments: u64) -> Bench {
-        let mut bench = Bench::with_pages_of(2);
+    fn upload(self, segments: u64) -> Fixture {
+        let mut fixture = Fixture::with_pages_of(2);
         for base in (0..segments).map(|n| n * self.segment_records) {
             let end = base + self.segment_records;
             let job = UploadJob {
@@ -76,43 +76,44 @@ impl Legacy {
                 base_offset: at(base),
                 end_offset: at(end),
                 start: at(base),
-                upload: bench.draw(),
+                upload: fixture.next_id(),
             };
             let source = &mut Source { legacy: self, end };
-            let mut uploaded = block_on(bench.tier.upload(&job, source)).unwrap();
+            let mut uploaded = block_on(fixture.tier.upload(&job, source)).unwrap();
             let entry = &mut uploaded.entry;
             let max_before = |end| {
                 let last_set = (base..end).rfind(|offset| !(self.is_unset)(*offset));
                 last_set.map_or(-1, time_ms)
             };
-            let object = bench.store.get(&entry.object_key(KEY)).unwrap();
+            let object = fixture.store.get(&entry.object_key(KEY)).unwrap();
             let (batches, rest) = object.split_at(entry.segment_bytes as usize);
             let (footer, trailer) = rest.split_at(entry.footer_bytes as usize);
             let mut footer = Footer::decode(footer).unwrap();
-            for place in &mut footer.index {
-                place.max_before_ms = max_before(base + u64::from(place.relative_offset));
+            for index_entry in &mut footer.index {
+                index_entry.max_before_ms =
+                    max_before(base + u64::from(index_entry.relative_offset));
             }
             let footer = footer.encode();
             entry.footer_bytes = footer.len() as u32;
             (entry.max_timestamp_ms, entry.has_exact_times) = (max_before(end), false);
             let object = Bytes::from([batches, &footer, trailer].concat());
-            bench.store.damage(&entry.object_key(KEY), Some(object));
-            bench.commit(vec![uploaded], 0);
+            fixture.store.damage(&entry.object_key(KEY), Some(object));
+            fixture.commit(vec![uploaded], 0);
         }
-        bench.forget();
-        bench
+        fixture.clear_caches();
+        fixture
     }
 }
 
-fn find(bench: &Bench, offset: u64) -> Option<u64> {
-    let number = bench.head.unwrap().number;
-    let found = bench
+fn find(fixture: &Fixture, offset: u64) -> Option<u64> {
+    let number = fixture.head.unwrap().number;
+    let found = fixture
         .tier
         .find_time(KEY, number, at(0), time_ms(offset), 1 << 20);
     block_on(found).unwrap().map(|(offset, _)| offset.get())
 }
 
-const SMALL: Legacy = Legacy {
+const SMALL: LegacyUploader = LegacyUploader {
     segment_records: 10,
     value_bytes: 30_000,
     is_unset: |_| true,
@@ -124,23 +125,23 @@ fn unset_batches_are_found_alone_and_among_others() {
     let patterns: [fn(u64) -> bool; 3] = [|_| true, |n| n % 7 > 0, |n| n % 7 == 6];
     for is_unset in patterns {
         for delay_ms in [0, 1 << 40, -UNSET_AHEAD_MS_MAX] {
-            let bench = Legacy {
+            let fixture = LegacyUploader {
                 is_unset,
                 delay_ms,
                 ..SMALL
             }
             .upload(5);
             for offset in 0..50 {
-                assert_eq!(find(&bench, offset), Some(offset));
+                assert_eq!(find(&fixture, offset), Some(offset));
             }
-            assert_eq!(find(&bench, 50), None);
+            assert_eq!(find(&fixture, 50), None);
         }
     }
 }
 
 #[test]
 fn unset_batches_are_found_after_more_other_batches_than_one_probe_reads() {
-    let legacy = Legacy {
+    let legacy = LegacyUploader {
         segment_records: 200,
         is_unset: |n| n >= 190,
         ..SMALL
@@ -151,17 +152,17 @@ fn unset_batches_are_found_after_more_other_batches_than_one_probe_reads() {
 #[test]
 fn a_lookup_reads_few_objects_that_have_no_unset_batch() {
     for (delay_ms, objects_max) in [(0, 3), (1 << 40, UNSET_PROBES_MAX as usize + 1)] {
-        let legacy = Legacy {
+        let legacy = LegacyUploader {
             value_bytes: 1,
             is_unset: |_| false,
             delay_ms,
             ..SMALL
         };
-        let bench = legacy.upload(50);
-        let objects: Vec<_> = (0..50).map(|n| bench.object_of(n * 10)).collect();
-        let reads = || objects.iter().map(|key| bench.store.reads(key));
+        let fixture = legacy.upload(50);
+        let objects: Vec<_> = (0..50).map(|n| fixture.object_key_at(n * 10)).collect();
+        let reads = || objects.iter().map(|key| fixture.store.reads(key));
         let before: Vec<_> = reads().collect();
-        assert_eq!(find(&bench, 495), Some(495));
+        assert_eq!(find(&fixture, 495), Some(495));
         let read = reads().zip(before).filter(|(after, before)| after > before);
         assert!(read.count() <= objects_max);
     }

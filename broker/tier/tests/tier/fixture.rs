@@ -31,13 +31,13 @@ pub(crate) fn at(offset: u64) -> Offset {
     Offset::new(offset)
 }
 
-pub(crate) struct Bench {
+pub(crate) struct Fixture {
     pub(crate) store: QuietStore,
     pub(crate) tier: Arc<Tier>,
     pub(crate) head: Option<Head>,
-    drawn: u128,
+    last_id: u128,
     /// Id of the next process that takes over the objects.
-    watches: Cell<u128>,
+    next_process_id: Cell<u128>,
 }
 
 /// Segments have `SEGMENT` records in batches of `BATCH`. Each record's timestamp equals its
@@ -87,45 +87,45 @@ impl SegmentSource for Source {
     }
 }
 
-impl Bench {
-    pub(crate) fn new() -> Bench {
-        Bench::with_pages_of(headwater_tier::limits::PAGE_ENTRIES)
+impl Fixture {
+    pub(crate) fn new() -> Fixture {
+        Fixture::with_pages_of(headwater_tier::limits::PAGE_ENTRIES)
     }
 
-    pub(crate) fn with_pages_of(entries: usize) -> Bench {
+    pub(crate) fn with_pages_of(entries: usize) -> Fixture {
         let store = QuietStore::default();
-        let bench = Bench {
+        let fixture = Fixture {
             tier: Arc::new(tier(&store, 1 << 20).with_page_entries(entries)),
             store,
             head: None,
-            drawn: 0,
-            watches: Cell::new(1),
+            last_id: 0,
+            next_process_id: Cell::new(1),
         };
-        bench.store.wait(1_000);
-        bench
+        fixture.store.wait(1_000);
+        fixture
     }
 
     /// Replaces the tier with one that has empty caches, as on another broker.
-    pub(crate) fn forget(&mut self) {
+    pub(crate) fn clear_caches(&mut self) {
         self.tier = Arc::new(tier(&self.store, 1 << 20));
     }
 
     /// Takes over the objects as a new process of a single-broker cluster and returns its fence
     /// watch.
     pub(crate) fn watch(&self) -> FenceWatch {
-        self.watch_of(1).unwrap()
+        self.watch_with_epoch(1).unwrap()
     }
 
     /// Like `watch`, with the given broker epoch.
-    pub(crate) fn watch_of(&self, epoch: u64) -> Result<FenceWatch, TierError> {
+    pub(crate) fn watch_with_epoch(&self, epoch: u64) -> Result<FenceWatch, TierError> {
         let watch = FenceWatch::default();
-        watch.follow(Members::alone());
-        let own = Owner {
+        watch.update_members(Members::single_broker());
+        let owner = Owner {
             broker: 1,
             epoch,
-            process: Uuid::from_u128(self.watches.replace(self.watches.get() + 1)),
+            process: Uuid::from_u128(self.next_process_id.replace(self.next_process_id.get() + 1)),
         };
-        block_on(watch.take_over(&self.tier, own))?;
+        block_on(watch.take_over(&self.tier, owner))?;
         Ok(watch)
     }
 
@@ -136,9 +136,9 @@ impl Bench {
         keys.filter(|key| !key.starts_with(&owners)).collect()
     }
 
-    pub(crate) fn draw(&mut self) -> Uuid {
-        self.drawn += 1 << 64;
-        Uuid::from_u128(self.drawn)
+    pub(crate) fn next_id(&mut self) -> Uuid {
+        self.last_id += 1 << 64;
+        Uuid::from_u128(self.last_id)
     }
 
     pub(crate) fn upload(&mut self, base: u64) -> Uploaded {
@@ -148,7 +148,7 @@ impl Bench {
             base_offset: at(base),
             end_offset: at(base + SEGMENT),
             start: at(base),
-            upload: self.draw(),
+            upload: self.next_id(),
         };
         let end = base + SEGMENT;
         block_on(self.tier.upload(&job, &mut Source { end })).unwrap()
@@ -162,7 +162,7 @@ impl Bench {
             parent: self.head,
             log_start: at(log_start),
             uploaded,
-            page: self.draw(),
+            page: self.next_id(),
         };
         let head = block_on(self.tier.write_manifest(&job)).unwrap();
         self.head = Some(head);
@@ -170,9 +170,9 @@ impl Bench {
     }
 
     /// Uploads `segments` segments from offset 0, committing `per_commit` of them with each head.
-    pub(crate) fn fill(&mut self, segments: u64, at_once: usize) {
+    pub(crate) fn fill(&mut self, segments: u64, per_commit: usize) {
         let bases: Vec<u64> = (0..segments).map(|n| n * SEGMENT).collect();
-        for bases in bases.chunks(at_once) {
+        for bases in bases.chunks(per_commit) {
             let uploaded = bases.iter().map(|&base| self.upload(base)).collect();
             self.commit(uploaded, 0);
         }
@@ -193,10 +193,14 @@ impl Bench {
         block_on(self.tier.entries(&manifest)).unwrap()
     }
 
-    pub(crate) fn object_of(&self, offset: u64) -> String {
+    pub(crate) fn object_key_at(&self, offset: u64) -> String {
         let entries = self.entries();
-        let holds = |entry: &&Entry| entry.start <= at(offset) && at(offset) < entry.end;
-        entries.iter().find(holds).unwrap().object_key(KEY)
+        let contains_offset = |entry: &&Entry| entry.start <= at(offset) && at(offset) < entry.end;
+        entries
+            .iter()
+            .find(contains_offset)
+            .unwrap()
+            .object_key(KEY)
     }
 }
 

@@ -11,16 +11,16 @@ use uuid::Uuid;
 use crate::error::TierError;
 use crate::fence::FenceWatch;
 use crate::keys::{self, PartitionObject};
-use crate::limits::LIST_PAGE;
-use crate::store::{Listed, ObjectMeta};
+use crate::limits::LIST_PAGE_SIZE;
+use crate::store::{ListedObject, ObjectMeta};
 use crate::tier::Tier;
 
 /// On average, one in this many collections also cleans up leftover clock objects.
-const SWEEPS_PER_CLOCK: u128 = 4;
+const CLOCK_CLEANUP_PERIOD: u128 = 4;
 
 /// The inputs for collecting one partition's garbage.
 #[derive(Clone, Debug)]
-pub struct SweepJob {
+pub struct GcJob {
     pub key: PartitionKey,
     /// Local monotonic time at which the broker led the partition and the other fields were
     /// current.
@@ -40,7 +40,7 @@ pub struct SweepJob {
 
 /// The result of a garbage collection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct SweepReport {
+pub struct GcReport {
     /// Number of objects deleted.
     pub deleted: u64,
     pub deleted_bytes: u64,
@@ -53,18 +53,18 @@ pub struct SweepReport {
 impl Tier {
     /// Collects one partition's garbage. `now_ms` reads the local monotonic clock, and is called
     /// before each deletion.
-    pub async fn sweep(
+    pub async fn collect_garbage(
         &self,
-        job: &SweepJob,
+        job: &GcJob,
         fence: &FenceWatch,
         now_ms: &(dyn Fn() -> u64 + Send + Sync),
-    ) -> Result<SweepReport, TierError> {
+    ) -> Result<GcReport, TierError> {
         let lowest = job.keep.iter().min().copied().unwrap_or(0);
-        let mut named = HashSet::new();
+        let mut referenced = HashSet::new();
         for &number in &job.keep {
             let manifest = self.manifest(job.key, number).await?;
-            named.extend(manifest.pages.iter().map(|page| page.upload));
-            named.extend(
+            referenced.extend(manifest.pages.iter().map(|page| page.upload));
+            referenced.extend(
                 self.entries(&manifest)
                     .await?
                     .iter()
@@ -73,7 +73,7 @@ impl Tier {
         }
         let is_garbage = |object: PartitionObject| match object {
             PartitionObject::Segment(upload) | PartitionObject::Page(upload) => {
-                !named.contains(&upload) && !job.in_progress.contains(&upload)
+                !referenced.contains(&upload) && !job.in_progress.contains(&upload)
             }
             PartitionObject::Manifest(number) => number < lowest,
         };
@@ -81,36 +81,36 @@ impl Tier {
         // An object that is old by the store's clock existed when the job was planned. After a
         // delay longer than the grace period, that no longer holds: objects uploaded since, by this
         // process or another leader, could look old.
-        let held_up_ms = now_ms().saturating_sub(job.as_of_ms);
-        if planted::instead(Bug::SweepHeldUp, held_up_ms >= job.grace_ms, false) {
-            return Err(TierError::HeldUp { held_up_ms });
+        let delay_ms = now_ms().saturating_sub(job.as_of_ms);
+        if planted::instead(Bug::SweepHeldUp, delay_ms >= job.grace_ms, false) {
+            return Err(TierError::Delayed { delay_ms });
         }
-        let mut report = SweepReport::default();
+        let mut report = GcReport::default();
         // Do this only in a random fraction of the runs: leftovers are rare, and each check costs a
         // request.
-        if job.clock.as_u128().is_multiple_of(SWEEPS_PER_CLOCK) {
-            self.sweep_clock(store_now_ms, job.grace_ms, &mut report)
+        if job.clock.as_u128().is_multiple_of(CLOCK_CLEANUP_PERIOD) {
+            self.delete_old_clock_objects(store_now_ms, job.grace_ms, &mut report)
                 .await?;
         }
         for &cluster in &job.clusters {
             let prefix = keys::partition_prefix(cluster, job.key);
-            let own = cluster == self.cluster();
+            let is_own_cluster = cluster == self.cluster();
             let mut after = None;
             loop {
                 let listed = self
                     .store()
-                    .list(&prefix, after.as_deref(), LIST_PAGE)
+                    .list(&prefix, after.as_deref(), LIST_PAGE_SIZE)
                     .await?;
-                for Listed { key, meta } in &listed {
-                    let nominated =
+                for ListedObject { key, meta } in &listed {
+                    let garbage =
                         keys::parse_in_partition(key, &prefix).filter(|&object| match object {
                             // Nothing references an adopted cluster's manifests.
-                            PartitionObject::Manifest(_) if !own => true,
+                            PartitionObject::Manifest(_) if !is_own_cluster => true,
                             object => {
                                 planted::instead(Bug::SweepByListing, is_garbage(object), true)
                             }
                         });
-                    if nominated.is_none() {
+                    if garbage.is_none() {
                         continue;
                     }
                     let old = is_old(*meta, store_now_ms, job.grace_ms);
@@ -118,7 +118,7 @@ impl Tier {
                         report.waiting += 1;
                         continue;
                     }
-                    if report.held == 0 && self.delete_unheld(key, fence, now_ms).await? {
+                    if report.held == 0 && self.delete_unless_held(key, fence, now_ms).await? {
                         report.deleted += 1;
                         report.deleted_bytes += meta.size_bytes;
                     } else {
@@ -126,7 +126,7 @@ impl Tier {
                     }
                 }
                 match listed.last() {
-                    Some(last) if listed.len() >= LIST_PAGE => after = Some(last.key.clone()),
+                    Some(last) if listed.len() >= LIST_PAGE_SIZE => after = Some(last.key.clone()),
                     _ => break,
                 }
             }
@@ -136,15 +136,15 @@ impl Tier {
 
     /// Deletes clock and probe objects left behind by a lost response or a stopped broker. Nothing
     /// reads them, so holds do not apply.
-    async fn sweep_clock(
+    async fn delete_old_clock_objects(
         &self,
         store_now_ms: i64,
         grace_ms: u64,
-        report: &mut SweepReport,
+        report: &mut GcReport,
     ) -> Result<(), TierError> {
         let prefix = keys::clock_prefix(self.cluster());
-        let listed = self.store().list(&prefix, None, LIST_PAGE).await?;
-        for Listed { key, meta } in listed {
+        let listed = self.store().list(&prefix, None, LIST_PAGE_SIZE).await?;
+        for ListedObject { key, meta } in listed {
             if is_old(meta, store_now_ms, grace_ms) {
                 self.store().delete(&key).await?;
                 report.deleted += 1;
@@ -154,7 +154,7 @@ impl Tier {
     }
 
     /// Deletes an object unless another cluster holds it. Returns whether it was deleted.
-    pub(crate) async fn delete_unheld(
+    pub(crate) async fn delete_unless_held(
         &self,
         key: &str,
         fence: &FenceWatch,
@@ -181,9 +181,9 @@ impl Tier {
         let prefix = keys::topic_prefix(cluster, topic);
         let listed = self
             .store()
-            .list(&prefix, None, objects_max.min(LIST_PAGE))
+            .list(&prefix, None, objects_max.min(LIST_PAGE_SIZE))
             .await?;
-        for Listed { key, .. } in &listed {
+        for ListedObject { key, .. } in &listed {
             fence.check_deletion(self, now_ms).await?;
             self.store().delete(key).await?;
         }
@@ -197,12 +197,12 @@ impl Tier {
         self.put(&key, Bytes::new()).await?;
         let meta = self.store().stat(&key).await;
         self.store().delete(&key).await?;
-        let undated = || TierError::Damaged {
+        let no_timestamp = || TierError::Damaged {
             object: key.clone(),
             detail: "has no modification time, so the age of objects cannot be determined"
                 .to_owned(),
         };
-        meta?.modified_ms.ok_or_else(undated)
+        meta?.modified_ms.ok_or_else(no_timestamp)
     }
 }
 

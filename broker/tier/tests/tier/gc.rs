@@ -1,0 +1,134 @@
+//! Garbage collection of unreferenced objects.
+
+use std::collections::HashSet;
+
+use headwater_log::planted::{self, Bug};
+use headwater_tier::{GcJob, GcReport, TierError};
+use uuid::Uuid;
+
+use crate::fixture::{CLUSTER, Fixture, KEY, block_on, bytes};
+
+pub(crate) const GRACE_MS: u64 = 60_000;
+
+impl Fixture {
+    pub(crate) fn gc_job(&mut self, keep: &[u64], in_progress: &[Uuid]) -> GcJob {
+        GcJob {
+            key: KEY,
+            as_of_ms: self.store.now_ms(),
+            keep: keep.to_vec(),
+            in_progress: in_progress.iter().copied().collect::<HashSet<Uuid>>(),
+            grace_ms: GRACE_MS,
+            clusters: vec![CLUSTER],
+            clock: self.next_id(),
+        }
+    }
+
+    fn collect_garbage(&self, job: &GcJob) -> Result<GcReport, TierError> {
+        let store = self.store.clone();
+        block_on(
+            self.tier
+                .collect_garbage(job, &self.watch(), &move || store.now_ms()),
+        )
+    }
+}
+
+#[test]
+fn unreferenced_objects_are_deleted_after_the_grace_period() {
+    let mut fixture = Fixture::with_pages_of(2);
+    fixture.fill(5, 1);
+    let orphan = fixture.upload(50);
+    fixture.commit(Vec::new(), 30);
+    let number = fixture.head.unwrap().number;
+    let job = fixture.gc_job(&[number], &[]);
+    let report = fixture.collect_garbage(&job).unwrap();
+    assert_eq!(report.deleted, 0, "all objects are within the grace period");
+    assert!(report.waiting > 0);
+    fixture.store.wait(GRACE_MS + 1);
+    let before = fixture.keys().len();
+    let job = fixture.gc_job(&[number], &[]);
+    let report = fixture.collect_garbage(&job).unwrap();
+    // Three segments below the start, the page that held two of them, the orphan, and five manifests.
+    assert_eq!((report.deleted, report.waiting), (10, 0));
+    assert_eq!(fixture.keys().len(), before - 10);
+    assert!(fixture.store.get(&orphan.entry.object_key(KEY)).is_none());
+    fixture.clear_caches();
+    assert_eq!(fixture.read(30, 50, 1 << 20).unwrap().bytes, bytes(30, 50));
+}
+
+#[test]
+fn recent_heads_and_uploads_in_progress_are_kept() {
+    let mut fixture = Fixture::new();
+    fixture.fill(3, 3);
+    let old = fixture.head.unwrap();
+    let upload = fixture.upload(30);
+    fixture.commit(Vec::new(), 20);
+    let new = fixture.head.unwrap();
+    fixture.store.wait(GRACE_MS + 1);
+    let job = fixture.gc_job(&[old.number, new.number], &[upload.entry.upload]);
+    assert_eq!(fixture.collect_garbage(&job).unwrap().deleted, 0);
+    fixture.clear_caches();
+    fixture.head = Some(old);
+    assert_eq!(fixture.read(0, 30, 1 << 20).unwrap().bytes, bytes(0, 30));
+}
+
+#[test]
+fn stalled_gc_deletes_nothing() {
+    let mut fixture = Fixture::new();
+    fixture.fill(1, 1);
+    let job = fixture.gc_job(&[1], &[]);
+    // Meanwhile the same process uploads a segment and commits it.
+    let uploaded = fixture.upload(10);
+    fixture.commit(vec![uploaded], 0);
+    fixture.store.wait(2 * GRACE_MS);
+    let before = fixture.keys();
+    assert!(matches!(
+        fixture.collect_garbage(&job),
+        Err(TierError::Delayed { .. })
+    ));
+    assert_eq!(fixture.keys(), before);
+
+    planted::plant(Some(Bug::SweepHeldUp));
+    let result = fixture.collect_garbage(&job);
+    planted::plant(None);
+    assert_eq!(
+        result.unwrap().deleted,
+        1,
+        "the bug deletes a referenced object"
+    );
+}
+
+#[test]
+fn leftover_clock_objects_are_deleted() {
+    let mut fixture = Fixture::new();
+    fixture.fill(1, 1);
+    let clock = format!("{CLUSTER}/clock/{}", Uuid::from_u128(77));
+    block_on(fixture.tier.store().put_if_absent(&clock, bytes(0, 5))).unwrap();
+    fixture.store.wait(GRACE_MS + 1);
+    let job = fixture.gc_job(&[1], &[]);
+    fixture.collect_garbage(&job).unwrap();
+    assert!(fixture.store.get(&clock).is_none());
+}
+
+#[test]
+fn a_fenced_cluster_deletes_nothing() {
+    let mut fixture = Fixture::new();
+    fixture.fill(3, 3);
+    fixture.commit(Vec::new(), 20);
+    fixture.store.wait(GRACE_MS + 1);
+    let other = headwater_tier::Tier::new(
+        std::sync::Arc::new(fixture.store.clone()),
+        Uuid::from_u128(0xC2),
+        headwater_tier::CacheLimits {
+            chunk_bytes: 1,
+            meta_bytes: 1,
+        },
+    );
+    block_on(other.put_fence(CLUSTER)).unwrap();
+    let job = fixture.gc_job(&[2], &[]);
+    let before = fixture.keys();
+    assert!(matches!(
+        fixture.collect_garbage(&job),
+        Err(TierError::Fenced { .. })
+    ));
+    assert_eq!(fixture.keys(), before);
+}
